@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Authentication;
 using OpenTelemetry.Metrics;
-using FlagNode = RxRaft.RaftNode<System.Collections.Immutable.ImmutableDictionary<string, bool>, FeatureFlags.SetFlag, bool>;
+using RxRaft;
 
 namespace FeatureFlags;
 
@@ -11,7 +11,7 @@ internal static class FlagService
     {
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
         builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("RxRaft").AddPrometheusExporter());
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Flags());
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new FlagStore());
         builder.Services.AddHealthChecks().AddRaftLiveness().AddRaftReadiness();
         builder.Services.AddAuthentication().AddScheme<AuthenticationSchemeOptions, TokenAuthentication>("token", null);
         builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireRole("operator"));
@@ -27,12 +27,14 @@ internal static class FlagService
         app.MapOpenApi();
 
         var flags = app.MapGroup("/flags");
-        flags.MapGet("", async (FlagNode node, bool stale = false) =>
-            stale ? node.ReadStale().State : await node.ReadAsync(all => all));
-        flags.MapPut("{name:maxlength(100)}", async (FlagNode node, string name, bool on) =>
-            await node.ProposeAsync(new(name, on)) ? Results.NoContent() : Results.Created()).RequireAuthorization("operators");
-        flags.MapDelete("{name:maxlength(100)}", async (FlagNode node, string name) =>
-            await node.ProposeAsync(new(name, null)) ? Results.NoContent() : Results.NotFound()).RequireAuthorization("operators");
+        flags.MapGet("", async (IRaftClient<Flags> store, bool stale = false) =>
+            (stale ? (await store.ReadStaleStateAsync()).State : await store.ReadStateAsync()).ByName);
+
+        var changes = flags.MapGroup("").RequireAuthorization("operators");
+        changes.MapPut("{name:maxlength(100)}", async (IRaftClient<Flags> store, string name, bool on) =>
+            await store.ProposeAsync(new SetFlag(name, on)) ? Results.NoContent() : Results.Created());
+        changes.MapDelete("{name:maxlength(100)}", async (IRaftClient<Flags> store, string name) =>
+            await store.ProposeAsync(new DeleteFlag(name)) ? Results.NoContent() : Results.NotFound());
         return app;
     }
 }

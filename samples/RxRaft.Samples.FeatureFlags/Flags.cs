@@ -1,16 +1,27 @@
-global using FlagMap = System.Collections.Immutable.ImmutableDictionary<string, bool>;
+using System.Collections.Immutable;
 using RxRaft;
 
 namespace FeatureFlags;
 
-/// <summary>Turns a flag on or off; null deletes it.</summary>
-internal sealed record SetFlag(string Name, bool? IsOn);
+/// <summary>The replicated state.</summary>
+internal sealed record Flags(ImmutableDictionary<string, bool> ByName);
 
-/// <summary>The replicated state. The result of a command says whether the flag existed.</summary>
-internal sealed class Flags : JsonStateMachine<FlagMap, SetFlag, bool>
+/// <summary>Turns a flag on or off, and returns whether it existed.</summary>
+[RaftCommand("set")]
+internal sealed record SetFlag(string Name, bool IsOn) : ICommand<Flags, bool>
 {
-    public override FlagMap InitialState => FlagMap.Empty;
+    public (Flags, bool) Apply(Flags flags, ApplyContext context) =>
+        (new(flags.ByName.SetItem(Name, IsOn)), flags.ByName.ContainsKey(Name));
+}
 
-    public override (FlagMap State, bool Result) Apply(FlagMap flags, SetFlag command, ApplyContext context) =>
-        (command.IsOn is { } isOn ? flags.SetItem(command.Name, isOn) : flags.Remove(command.Name), flags.ContainsKey(command.Name));
+/// <summary>Deletes a flag, and returns whether it existed.</summary>
+[RaftCommand("delete", FreesMemory = true)]
+internal sealed record DeleteFlag(string Name) : ICommand<Flags, bool>
+{
+    public (Flags, bool) Apply(Flags flags, ApplyContext context) => (new(flags.ByName.Remove(Name)), flags.ByName.ContainsKey(Name));
+}
+
+internal sealed class FlagStore : RaftStateMachine<Flags>
+{
+    public override Flags InitialState => new(ImmutableDictionary<string, bool>.Empty);
 }

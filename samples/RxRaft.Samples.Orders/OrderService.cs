@@ -14,9 +14,9 @@ internal static class OrderService
     /// <summary>Adds the node. The tests call this too, with another sender of mails.</summary>
     public static void AddShop<TSender>(this IServiceCollection services, IConfiguration configuration)
         where TSender : class, IOutboxHandler<Mail> =>
-        services.AddRaft(configuration.GetSection("Raft"), new Shop())
-            .AddOutbox<Mail, TSender>(
-                pending: book => book.Unsent, done: key => new MailSent(key), configuration.GetSection("Mails").Get<OutboxOptions>())
+        services.AddRaft(configuration.GetSection("Raft"))
+            .AddStateMachine(new Shop(), shop => shop.AddOutbox<Mail, TSender>(
+                pending: book => book.Unsent, done: key => new MailSent(key), configuration.GetSection("Mails").Get<OutboxOptions>()))
             .ServeClients();
 
     public static WebApplication Create(string[] args)

@@ -1,6 +1,5 @@
 using Microsoft.Data.Sqlite;
 using RxRaft;
-using ShopItem = RxRaft.FeedItem<Orders.Book, RxRaft.ICommand<Orders.Book>, RxRaft.RaftResult>;
 
 namespace Orders;
 
@@ -28,11 +27,11 @@ internal sealed class Projection : IDisposable
     {
         using var projection = new Projection(file);
         await using var client = RaftClient.Connect(new() { Cluster = "orders", Addresses = [.. addresses] }, new Shop());
-        await projection.FollowAsync(after => client.ReadChangesAsync(after, cancellationToken: stop));
+        await projection.FollowAsync(after => client.GetClient<Book>().ReadFeedAsync(after, cancellationToken: stop));
     }
 
     /// <summary>Applies the feed from the stored position on, until it ends.</summary>
-    public async Task FollowAsync(Func<FeedPosition?, IAsyncEnumerable<ShopItem>> read)
+    public async Task FollowAsync(Func<FeedPosition?, IAsyncEnumerable<FeedItem<Book>>> read)
     {
         for (var after = Position; ; after = null)
         {
@@ -49,16 +48,16 @@ internal sealed class Projection : IDisposable
         }
     }
 
-    public void Apply(ShopItem item)
+    public void Apply(FeedItem<Book> item)
     {
         using var transaction = database.BeginTransaction();
-        if (item is ShopItem.Reset reset)
+        if (item is FeedItem<Book>.Reset reset)
         {
             Console.WriteLine($"Projection: reset ({reset.Cause}) to {reset.State.Orders.Count} orders");
             Execute("DELETE FROM orders");
             foreach (var order in reset.State.Orders.Values) Store(order);
         }
-        else if (item is ShopItem.Applied applied && Shop.FindChanged(applied.Result) is { } order)
+        else if (item is FeedItem<Book>.Applied applied && Shop.FindChanged(applied.Result) is { } order)
         {
             Store(order);
         }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using System.Reactive;
 using System.Text.Json.Serialization;
-using LanguageExt;
 using RxRaft;
 
 namespace Orders;
@@ -88,18 +88,18 @@ internal sealed record MailSent(string Key) : ICommand<Book, Unit>
     public (Book, Unit) Apply(Book book, ApplyContext context) => (book with { Unsent = book.Unsent.Remove(Key) }, Unit.Default);
 }
 
-internal sealed class Shop : JsonStateMachine<Book>
+internal sealed class Shop : RaftStateMachine<Book>
 {
     public override Book InitialState => new(ImmutableDictionary<Guid, Order>.Empty, [], new("mail"));
 
     /// <summary>Returns the order that a command has changed; null if it has changed none.</summary>
-    public static Order? FindChanged(RaftResult result) => result.Value switch
+    public static Order? FindChanged(object? result) => result switch
     {
         Order order => order,
         Payment { HasChanged: true } payment => payment.Order,
         _ => null,
     };
 
-    public override Option<Timer<ICommand<Book>>> GetNextTimer(Book book) =>
-        book.Unpaid.IsEmpty ? Prelude.None : At(book.Unpaid.Min.PayBy, new Expire(book.Unpaid.Min.Id));
+    public override RaftTimer<Book>? GetNextTimer(Book book) =>
+        book.Unpaid.IsEmpty ? null : At(book.Unpaid.Min.PayBy, new Expire(book.Unpaid.Min.Id));
 }

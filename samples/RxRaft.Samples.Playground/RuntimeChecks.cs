@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices.JavaScript;
 using System.Runtime.Versioning;
 using System.Threading;
+using StringMap = LanguageExt.Map<LanguageExt.ClassInstances.OrdStringOrdinal, string, string>;
 
 namespace RxRaft.Samples.Playground;
 
@@ -30,11 +31,11 @@ internal static partial class RuntimeChecks
         using var isWritten = new CancellationTokenSource();
         await Task.WhenAll(nodes.Select(node => node.RunWhileLeaderAsync(async (_, leadershipLost) =>
         {
-            await node.ProposeAsync(new KeyValueCommand.Put("author", "leader"), leadershipLost);
+            await node.GetClient<StringMap>().ProposeAsync(new KeyValueCommand.Put("author", "leader"), leadershipLost);
             await isWritten.CancelAsync();
         }, cancellationToken: isWritten.Token)));
 
-        var value = await nodes[0].ReadAsync(store => store["author"]);
+        var value = (await nodes[0].GetClient<StringMap>().ReadStateAsync())["author"];
         await nodes[0].TakeSnapshotAsync();
         foreach (var node in nodes) await node.DisposeAsync();
         return value;

@@ -1,6 +1,5 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Options;
-using RxRaft;
 using RxRaft.Coordination;
 using RxRaft.EntityFrameworkCore;
 

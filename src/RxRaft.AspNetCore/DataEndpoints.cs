@@ -10,20 +10,21 @@ using Microsoft.AspNetCore.Http;
 
 namespace RxRaft.AspNetCore;
 
-/// <summary>Handles the HTTP requests for the data of the application: its state, its parts and its settings.</summary>
+/// <summary>Handles the HTTP requests for the data of the application: its states, its tables and its settings.</summary>
 internal sealed class DataEndpoints(RaftOperations operations, RaftSettings? settings)
 {
     private const int MaxRows = 10_000;
 
-    public async Task<IResult> GetParts(CancellationToken aborted)
+    public async Task<IResult> GetTables(CancellationToken aborted)
     {
-        var parts = await operations.DescribePartsAsync(MaxRows, aborted).ConfigureAwait(false);
-        return Results.Json(parts, EndpointJson.Default.IEnumerablePartReport);
+        var tables = await operations.GetTablesAsync(MaxRows, aborted).ConfigureAwait(false);
+        return Results.Json(tables, EndpointJson.Default.IEnumerableTableReport);
     }
 
-    public async Task<IResult> GetState(string? part, HttpResponse response, CancellationToken aborted)
+    public async Task<IResult> GetState(string? stateMachine, HttpResponse response, CancellationToken aborted)
     {
-        var write = await operations.ReadStateAsync(part ?? "", aborted).ConfigureAwait(false);
+        var name = string.IsNullOrEmpty(stateMachine) ? Transport.ClientPermissions.Main : stateMachine;
+        var write = await operations.ReadStateAsync(name, aborted).ConfigureAwait(false);
         RaftEndpoints.AbortWhenHostStops(response);
 
         // On a thread of its own, because a serializer cannot await a slow caller.
@@ -43,7 +44,7 @@ internal sealed class DataEndpoints(RaftOperations operations, RaftSettings? set
     public async Task<IResult> GetSettingsHistory(CancellationToken aborted)
     {
         var state = await operations.ReadSettingsAsync(aborted).ConfigureAwait(false);
-        return Results.Json(SettingsPart.DescribeHistory(state), EndpointJson.Default.IEnumerableSettingsHistoryEntry);
+        return Results.Json(SettingsStateMachine.DescribeHistory(state), EndpointJson.Default.IEnumerableSettingsHistoryEntry);
     }
 
     public async Task<IResult> ChangeSettings(HttpRequest request, CancellationToken aborted)
@@ -73,10 +74,10 @@ internal sealed class DataEndpoints(RaftOperations operations, RaftSettings? set
     {
         var example = new RevokeRequest("locks", $"{new LeaseId(Guid.Empty, 1)}");
         var body = await RaftEndpoints.ReadBodyAsync(request, example).ConfigureAwait(false);
-        if (body?.Part is null || !LeaseId.TryParse(body.Lease, out var lease))
-            throw new BadHttpRequestException($"Name a part, and a lease as the tables of the parts show it, such as {example.Lease}");
+        if (body?.StateMachine is null || !LeaseId.TryParse(body.Lease, out var lease))
+            throw new BadHttpRequestException($"Name a state machine and the id of a lease from its tables, such as {example.Lease}");
 
-        await operations.RevokeLeaseAsync(body.Part, lease, aborted).ConfigureAwait(false);
+        await operations.RevokeLeaseAsync(body.StateMachine, lease, aborted).ConfigureAwait(false);
         return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
     }
 

@@ -9,7 +9,7 @@ namespace RxRaft.AspNetCore;
 /// <summary>The JSON contracts of the endpoints. They do not depend on the options of the application.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ClusterStatus))]
-[JsonSerializable(typeof(IEnumerable<PartReport>))]
+[JsonSerializable(typeof(IEnumerable<TableReport>))]
 [JsonSerializable(typeof(IEnumerable<JobStatus>))]
 [JsonSerializable(typeof(JobStatus))]
 [JsonSerializable(typeof(IEnumerable<SettingsHistoryEntry>))]

@@ -13,10 +13,10 @@ public sealed record RaftEndpointOptions
     public string? OperatorPolicy { get; init; }
 
     /// <summary>
-    /// The name of the authorization policy for reading the tables of parts and the jobs, also on the dashboard. They show data, such as
+    /// The name of the authorization policy for reading the tables and the jobs, also on the dashboard. They show data, such as
     /// the names of locks and the values of settings. By default the <see cref="OperatorPolicy"/>; without either, they are not shown.
     /// </summary>
-    public string? PartsPolicy { get => field ?? OperatorPolicy; init; }
+    public string? DataPolicy { get => field ?? OperatorPolicy; init; }
 
     /// <summary>
     /// The name of the authorization policy for the status and the dashboard, which show addresses and versions, but no data. While it is

@@ -14,7 +14,7 @@ namespace Microsoft.AspNetCore.Builder;
 /// <summary>Adds the endpoints for operators, the feed for browsers, and the answers to requests that the cluster cannot serve.</summary>
 public static class RaftEndpointRouteBuilderExtensions
 {
-    /// <summary>The key under which RxRaft.Orleans registers its part in a silo.</summary>
+    /// <summary>The key under which RxRaft.Orleans registers its state machine in a silo.</summary>
     private const string SiloKey = "orleans-silo";
 
     /// <summary>What protects the status in each web application. Its dashboard shows the same, and must not be open by mistake.</summary>
@@ -80,9 +80,9 @@ public static class RaftEndpointRouteBuilderExtensions
         var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy))
             .AddEndpointFilter(new AuditLog(app.ServiceProvider.GetRequiredService<ILoggerFactory>()));
         var data = new DataEndpoints(operations, app.ServiceProvider.GetService<RaftSettings>());
-        var partsPolicy = PolicyFilter.Create(app.ServiceProvider, options.PartsPolicy);
-        MapData(data, all, restricted, partsPolicy);
-        MapJobs(new(operations), all, restricted, partsPolicy);
+        var dataPolicy = PolicyFilter.Create(app.ServiceProvider, options.DataPolicy);
+        MapData(data, all, restricted, dataPolicy);
+        MapJobs(new(operations), all, restricted, dataPolicy);
         restricted.MapPut("members/{id}", endpoints.AddMember).Accepts<AddMemberRequest>(isOptional: true, "application/json", "*/*")
             .Describe("AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
         restricted.MapDelete("members/{id}", endpoints.RemoveMember)
@@ -95,7 +95,7 @@ public static class RaftEndpointRouteBuilderExtensions
         restricted.MapPut("confirmation", endpoints.ConfirmRestore)
             .Describe("ConfirmRaftRestore", "Lets a restored cluster serve before a majority of its peers has joined.", 409, 504);
         restricted.MapPut("upgrade", endpoints.FinishUpgrade)
-            .Describe("FinishRaftUpgrade", "Activates the feature levels and parts that HoldUpgrades holds back.", 409, 504);
+            .Describe("FinishRaftUpgrade", "Activates the feature levels and state machines that HoldUpgrades holds back.", 409, 504);
         restricted.MapPut("admission/{seconds}", endpoints.AdmitCommands)
             .Describe("AdmitRaftCommands", "Accepts all commands for a while although the state is full.", 400, 409, 504);
         restricted.MapPut("outbox", endpoints.StartOutbox)
@@ -117,7 +117,7 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <returns>Applies conventions, such as <c>RequireAuthorization</c>, to the page and its files.</returns>
     /// <exception cref="InvalidOperationException">There is no node, or the named policy does not exist.</exception>
     /// <remarks>
-    /// The page changes nothing, shows data only under the PartsPolicy, and loads nothing from other sites. From this call on, the node
+    /// The page changes nothing, shows data only under the DataPolicy, and loads nothing from other sites. From this call on, the node
     /// samples its latency and lag, in memory.
     /// </remarks>
     public static IEndpointConventionBuilder MapRaftDashboard(this IEndpointRouteBuilder app, RaftEndpointOptions? options = null)
@@ -137,19 +137,17 @@ public static class RaftEndpointRouteBuilderExtensions
                 ? PolicyFilter.AuthorizeAsync(metadata, context, next)
                 : next(context));
 
-        var parts = PolicyFilter.Create(app.ServiceProvider, options.PartsPolicy);
-        all.MapGet("", (HttpContext http, CancellationToken aborted) => DashboardEndpoints.GetPage(node, parts.AllowsAsync, http, aborted))
+        var data = PolicyFilter.Create(app.ServiceProvider, options.DataPolicy);
+        all.MapGet("", (HttpContext http, CancellationToken aborted) => DashboardEndpoints.GetPage(node, data.AllowsAsync, http, aborted))
             .AddEndpointFilter(Problems.CatchAsync);
         all.MapGet("{**file}", DashboardEndpoints.GetFile);
         node.GetRequiredService<NodeHistory>().StartSampling();
         return all;
     }
 
-    /// <summary>Serves the feed of the application's <see cref="IRaftClient{TState, TCommand, TResult}"/> as server-sent events.</summary>
+    /// <summary>Serves the feed of the application's <see cref="IRaftClient{TState}"/> as server-sent events.</summary>
     /// <typeparam name="TState">The state of the state machine.</typeparam>
-    /// <typeparam name="TCommand">Its commands.</typeparam>
-    /// <typeparam name="TResult">Their results.</typeparam>
-    /// <param name="app">An application whose services contain a node or a client with these types.</param>
+    /// <param name="app">An application whose services contain a node or a client with this state machine.</param>
     /// <param name="pattern">The route of the <c>GET</c> endpoint, for a browser's <c>EventSource</c>.</param>
     /// <param name="reset">Returns what this caller may see of the state: the data of the event <c>reset</c>, which is always sent.</param>
     /// <param name="applied">Returns what this caller may see of a command: the data of the event <c>applied</c>. Null skips it.</param>
@@ -173,34 +171,26 @@ public static class RaftEndpointRouteBuilderExtensions
     /// old, and is followed at once by the commands since.
     /// </para>
     /// </remarks>
-    public static IEndpointConventionBuilder MapRaftFeed<TState, TCommand, TResult>(
+    public static IEndpointConventionBuilder MapRaftFeed<TState>(
         this IEndpointRouteBuilder app, [StringSyntax("Route")] string pattern, Func<TState, HttpContext, object?> reset,
-        Func<FeedItem<TState, TCommand, TResult>.Applied, HttpContext, object?> applied)
+        Func<FeedItem<TState>.Applied, HttpContext, object?> applied)
     {
         ArgumentNullException.ThrowIfNull(app);
         var services = app.ServiceProvider.GetRequiredService<IServiceProviderIsService>();
-        if (!services.IsService(typeof(IRaftClient<TState, TCommand, TResult>)))
+        if (!services.IsService(typeof(IRaftClient<TState>)))
             throw new InvalidOperationException(
-                $"MapRaftFeed needs an IRaftClient<{typeof(TState).Name}, {typeof(TCommand).Name}, {typeof(TResult).Name}>: "
-                + "call builder.Services.AddRaft or AddRaftClient with that state machine");
+                $"MapRaftFeed needs an IRaftClient<{typeof(TState).Name}>: call AddStateMachine after AddRaft or AddRaftClient");
 
         return MapFeed(app, pattern, Read, reset, applied);
 
         // At a node, all subscribers already share the state and the window.
-        IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Read(HttpContext http, FeedStart start, CancellationToken end) =>
-            http.RequestServices.GetRequiredService<IRaftClient<TState, TCommand, TResult>>() switch
-            {
-                RaftClient<TState, TCommand, TResult> remote => remote.SharedFeed.ReadAsync(start.Position, start.Skips, end),
-                var client => client.ReadChangesAsync(start.After, allowReset: true, end),
-            };
+        static IAsyncEnumerable<FeedItem<TState>> Read(HttpContext http, FeedStart start, CancellationToken end)
+        {
+            var client = http.RequestServices.GetRequiredService<IRaftClient<TState>>();
+            return RemoteStateChannel<TState>.Find(client)?.SharedFeed.ReadAsync(start.Position, start.Skips, end)
+                ?? client.ReadFeedAsync(start.After, allowReset: true, end);
+        }
     }
-
-    /// <inheritdoc cref="MapRaftFeed{S, C, R}(IEndpointRouteBuilder, string, Func{S, HttpContext, object},
-    ///     Func{FeedItem{S, C, R}.Applied, HttpContext, object})"/>
-    public static IEndpointConventionBuilder MapRaftFeed<TState>(
-        this IEndpointRouteBuilder app, [StringSyntax("Route")] string pattern, Func<TState, HttpContext, object?> reset,
-        Func<FeedItem<TState, ICommand<TState>, RaftResult>.Applied, HttpContext, object?> applied) =>
-        app.MapRaftFeed<TState, ICommand<TState>, RaftResult>(pattern, reset, applied);
 
     /// <summary>Serves any feed as server-sent events, for example one that a remote client lets the nodes filter.</summary>
     /// <param name="app">The application.</param>
@@ -210,10 +200,10 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <param name="applied">Returns what this caller may see of a command: the data of the event <c>applied</c>. Null skips it.</param>
     /// <returns>Applies conventions, such as <c>RequireAuthorization</c>, to the endpoint.</returns>
     /// <remarks>The events and the end of the response are those of the overload without <paramref name="read"/>.</remarks>
-    public static IEndpointConventionBuilder MapRaftFeed<TState, TCommand, TResult>(
+    public static IEndpointConventionBuilder MapRaftFeed<TState>(
         this IEndpointRouteBuilder app, [StringSyntax("Route")] string pattern,
-        Func<HttpContext, FeedPosition?, CancellationToken, IAsyncEnumerable<FeedItem<TState, TCommand, TResult>>> read,
-        Func<TState, HttpContext, object?> reset, Func<FeedItem<TState, TCommand, TResult>.Applied, HttpContext, object?> applied)
+        Func<HttpContext, FeedPosition?, CancellationToken, IAsyncEnumerable<FeedItem<TState>>> read,
+        Func<TState, HttpContext, object?> reset, Func<FeedItem<TState>.Applied, HttpContext, object?> applied)
     {
         ArgumentNullException.ThrowIfNull(app);
         ArgumentNullException.ThrowIfNull(read);
@@ -235,21 +225,21 @@ public static class RaftEndpointRouteBuilderExtensions
         return app.Use(next => new RequestProblems(next, logger).InvokeAsync);
     }
 
-    private static IEndpointConventionBuilder MapFeed<TState, TCommand, TResult>(
+    private static IEndpointConventionBuilder MapFeed<TState>(
         IEndpointRouteBuilder app, string pattern,
-        Func<HttpContext, FeedStart, CancellationToken, IAsyncEnumerable<FeedItem<TState, TCommand, TResult>>> read,
-        Func<TState, HttpContext, object?> reset, Func<FeedItem<TState, TCommand, TResult>.Applied, HttpContext, object?> applied)
+        Func<HttpContext, FeedStart, CancellationToken, IAsyncEnumerable<FeedItem<TState>>> read,
+        Func<TState, HttpContext, object?> reset, Func<FeedItem<TState>.Applied, HttpContext, object?> applied)
     {
         ArgumentNullException.ThrowIfNull(pattern);
         ArgumentNullException.ThrowIfNull(reset);
         ArgumentNullException.ThrowIfNull(applied);
         var time = app.ServiceProvider.GetService<TimeProvider>() ?? TimeProvider.System;
         var log = new FeedLog(app.ServiceProvider.GetRequiredService<ILogger<FeedLog>>(), time, pattern);
-        return app.MapGet(pattern, new FeedEndpoint<TState, TCommand, TResult>(time, log, read, reset, applied).ServeAsync);
+        return app.MapGet(pattern, new FeedEndpoint<TState>(time, log, read, reset, applied).ServeAsync);
     }
 
     private static RaftOperations GetOperations(IEndpointRouteBuilder app, string method) =>
-        app.ServiceProvider.GetService<RaftOperations>()
+        app.ServiceProvider.GetService<RaftOperations>()?.WithoutStart()
         ?? throw new InvalidOperationException($"{method} needs a node: call builder.Services.AddRaft first");
 
     private static RouteHandlerBuilder Describe(this RouteHandlerBuilder endpoint, string name, string summary, params int[] failures) =>
@@ -264,13 +254,13 @@ public static class RaftEndpointRouteBuilderExtensions
     }
 
     private static bool StartsOnlyWithQuorum(IServiceProvider services) =>
-        services.GetKeyedService<RaftPart>(SiloKey) is not null || services.GetService<SettingsProvider>() is not null;
+        services.GetKeyedService<RaftStateMachine>(SiloKey) is not null || services.GetService<SettingsProvider>() is not null;
 
-    private static void MapJobs(JobEndpoints jobs, RouteGroupBuilder all, RouteGroupBuilder restricted, PolicyFilter partsPolicy)
+    private static void MapJobs(JobEndpoints jobs, RouteGroupBuilder all, RouteGroupBuilder restricted, PolicyFilter dataPolicy)
     {
-        all.MapGet("jobs", jobs.GetJobs).AddEndpointFilter(partsPolicy).WithName("GetRaftJobs")
+        all.MapGet("jobs", jobs.GetJobs).AddEndpointFilter(dataPolicy).WithName("GetRaftJobs")
             .WithSummary("Lists the scheduled jobs, each with the latest record of its history.").Produces<JobStatus[]>();
-        all.MapGet("jobs/{name}", jobs.GetJob).AddEndpointFilter(partsPolicy).WithName("GetRaftJob")
+        all.MapGet("jobs/{name}", jobs.GetJob).AddEndpointFilter(dataPolicy).WithName("GetRaftJob")
             .WithSummary("Describes one job, with its history.").Produces<JobStatus>().ProducesProblem(409);
         restricted.MapPut("jobs/{name}/run", jobs.Run).Describe("RunRaftJob", "Runs a job now.", 409, 504);
         restricted.MapPut("jobs/{name}/pause", jobs.Pause).Describe("PauseRaftJob", "Pauses a job.", 409, 504);
@@ -280,12 +270,13 @@ public static class RaftEndpointRouteBuilderExtensions
         restricted.MapDelete("jobs/{name}", jobs.Remove).Describe("RemoveRaftJob", "Removes a job that no process has any more.", 409, 504);
     }
 
-    private static void MapData(DataEndpoints data, RouteGroupBuilder all, RouteGroupBuilder restricted, PolicyFilter partsPolicy)
+    private static void MapData(DataEndpoints data, RouteGroupBuilder all, RouteGroupBuilder restricted, PolicyFilter dataPolicy)
     {
-        all.MapGet("parts", data.GetParts).AddEndpointFilter(partsPolicy).WithName("GetRaftParts")
-            .WithSummary("Describes the parts: holders of locks, workers, owners of partitions, settings.").Produces<PartReport[]>();
+        all.MapGet("tables", data.GetTables).AddEndpointFilter(dataPolicy).WithName("GetRaftTables")
+            .WithSummary("Returns the tables of the state machines: holders of locks, workers, owners of partitions, settings.")
+            .Produces<TableReport[]>();
         restricted.MapGet("state", data.GetState).WithName("GetRaftState")
-            .WithSummary("Downloads the current state of the state machine, or of a part, in the format of its serializer.")
+            .WithSummary("Downloads the current state of a state machine, by default the main one, in the format of its serializer.")
             .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(409);
         restricted.MapPut("revocation", data.RevokeLease).Accepts<RevokeRequest>("application/json", "*/*")
             .Describe("RevokeRaftLease", "Revokes one lock, or the lease of a worker's process.", 400, 409, 504);

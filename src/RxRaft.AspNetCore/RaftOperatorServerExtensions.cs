@@ -16,7 +16,7 @@ public static class RaftOperatorServerExtensions
     /// application's health checks with the tags <c>live</c> and <c>ready</c>, to which those of the node are added. The server shares no
     /// middleware with the application, and answers also while that waits for a quorum. A simulation leaves it out.
     /// </remarks>
-    public static TBuilder AddOperatorServer<TBuilder>(this TBuilder builder) where TBuilder : RaftBuilder
+    public static RaftBuilder AddOperatorServer(this RaftBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;

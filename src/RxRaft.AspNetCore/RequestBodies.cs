@@ -31,7 +31,7 @@ internal sealed record ChangeSettingsRequest(
 internal sealed record ChangeSettingsResponse(long Revision);
 
 /// <summary>The body of <c>PUT /raft/revocation</c>.</summary>
-/// <param name="Part">Such as <c>locks</c> or <c>workers</c>.</param>
-/// <param name="Lease">Its id, as the tables of the part show it.</param>
+/// <param name="StateMachine">Such as <c>locks</c> or <c>workers</c>.</param>
+/// <param name="Lease">Its id, as the tables of the state machine show it.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record RevokeRequest(string? Part = null, string? Lease = null);
+internal sealed record RevokeRequest(string? StateMachine = null, string? Lease = null);

@@ -7,9 +7,9 @@ namespace RxRaft.Coordination;
 /// <summary>What operators can do with leases and settings. Nothing here checks permissions: the caller must.</summary>
 public static class CoordinationOperations
 {
-    /// <summary>Ends one lock, or the lease of a worker's process, such as one that hangs. <c>rxraft parts</c> shows the ids.</summary>
+    /// <summary>Ends one lock, or the lease of a worker's process, such as one that hangs. <c>rxraft tables</c> shows the ids.</summary>
     /// <param name="operations">Those of any node.</param>
-    /// <param name="part">The name of its part, such as <c>locks</c> or <c>workers</c>.</param>
+    /// <param name="stateMachine">The name of a state machine with leases, such as <c>locks</c> or <c>workers</c>.</param>
     /// <param name="lease">Its id.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The request has failed, or there is no such lease.</exception>
@@ -19,24 +19,24 @@ public static class CoordinationOperations
     /// A process that loses the lease of a singleton service with <see cref="OnLeaseLost.Exit"/> exits.
     /// </remarks>
     public static async Task RevokeLeaseAsync(
-        this RaftOperations operations, string part, LeaseId lease, CancellationToken cancellationToken = default)
+        this RaftOperations operations, string stateMachine, LeaseId lease, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(operations);
-        ArgumentNullException.ThrowIfNull(part);
-        var (node, name) = (operations.Node, Handshake.SanitizeForLog(part));
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        var node = await operations.GetNodeAsync(cancellationToken).ConfigureAwait(false);
+        var name = Handshake.SanitizeForLog(stateMachine);
         var revoker = new LeaseRevoker(operations, lease, cancellationToken);
-        var revocation = node.Runtime.Options.Parts.FirstOrDefault(one => one.Name == part)?.Accept(revoker)
+        var revocation = node.Machines.All.FirstOrDefault(one => one.Name == stateMachine)?.Accept(revoker)
             ?? throw new RaftRequestException(
-                RequestFailure.Rejected, $"{node.Id} has no part '{name}' with leases: name one such as locks or workers");
+                RequestFailure.Rejected, $"{node.Id} has no state machine '{name}' with leases: name one such as locks or workers");
         if (!await revocation.ConfigureAwait(false))
             throw new RaftRequestException(
-                RequestFailure.Rejected, $"The part '{name}' has no lease {lease}: it may have ended, so look at the parts again");
+                RequestFailure.Rejected, $"'{name}' has no lease {lease}: it may have ended, so look at the tables again");
     }
 
     internal static async Task<SettingsState> ReadSettingsAsync(this RaftOperations operations, CancellationToken cancellationToken)
     {
-        var settings = operations.Node.FindPart(SettingsPart.Name) as RaftNode<SettingsState, SettingsCommand, SettingsResult>
-            ?? throw CreateMissingSettings(operations);
+        var settings = operations.Node.Machines.Find<SettingsState>() ?? throw CreateMissingSettings(operations);
         await operations.WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
         return settings.LatestState.State;
     }
@@ -59,19 +59,18 @@ public static class CoordinationOperations
     private static RaftRequestException CreateMissingSettings(RaftOperations operations) =>
         new(RequestFailure.Rejected, $"{operations.Node.Id} has no settings: call AddSettings at every node");
 
-    /// <summary>Revokes a lease in a part, and returns whether it has existed. Returns null if the part has no leases.</summary>
+    /// <summary>Revokes a lease, and returns whether it has existed. Returns null if the state machine has no leases.</summary>
     private sealed class LeaseRevoker(RaftOperations operations, LeaseId lease, CancellationToken cancellationToken)
-        : IPartVisitor<Task<bool>?>
+        : IStateMachineVisitor<Task<bool>?>
     {
-        public Task<bool>? Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
+        public Task<bool>? Visit<TState>(RaftStateMachine<TState> stateMachine)
         {
-            return part.StateMachine is ILeaseStateMachine<TState, TCommand, TResult> found ? RevokeAsync(found) : null;
+            return stateMachine is LeaseStateMachine<TState> found ? RevokeAsync(found) : null;
 
-            async Task<bool> RevokeAsync(ILeaseStateMachine<TState, TCommand, TResult> machine)
+            async Task<bool> RevokeAsync(LeaseStateMachine<TState> machine)
             {
                 var command = machine.Wrap(new LeaseCommand.Revoke(lease));
-                var result = await operations.ProposeAsync(part, command, cancellationToken).ConfigureAwait(false);
-                return machine.Unwrap(result).Refusal is null;
+                return await operations.ProposeAsync(command, cancellationToken).ConfigureAwait(false) is { Refusal: null };
             }
         }
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using RxRaft;
 using RxRaft.Coordination;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
@@ -28,8 +29,8 @@ public static class RaftJobExtensions
     /// Of the occurrences that were missed in an outage or during a long run, only the latest is run. This calls <c>AddWorkers</c>, which
     /// every node needs too.
     /// </remarks>
-    public static RaftClusterBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftClusterBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, Action<JobOptions>? configure = null)
+    public static RaftBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
+        this RaftBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, Action<JobOptions>? configure = null)
         where T : class, IScheduledJob
     {
         ArgumentNullException.ThrowIfNull(cron);
@@ -45,6 +46,8 @@ public static class RaftJobExtensions
             throw new ArgumentException($"'{name}' was added twice: give each its own name", nameof(name));
 
         services.TryAddScoped<T>();
+        services.TryAddScoped(provider => provider.GetRequiredService<WorkContext>() as JobContext
+            ?? throw new InvalidOperationException($"Only a job has a {nameof(JobContext)}: inject {nameof(WorkContext)}"));
         services.AddSingleton<IHostedService>(provider =>
         {
             services.RequireDependencies(typeof(T), provider);
@@ -52,9 +55,4 @@ public static class RaftJobExtensions
         });
         return builder;
     }
-
-    /// <inheritdoc cref="AddJob{T}(RaftClusterBuilder, string, string, TimeZoneInfo, Action{JobOptions})"/>
-    public static RaftBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, Action<JobOptions>? configure = null)
-        where T : class, IScheduledJob => (RaftBuilder)AddJob<T>((RaftClusterBuilder)builder, name, cron, timeZone, configure);
 }

@@ -78,8 +78,7 @@ public static class RaftJobOperations
     internal static IEnumerable<JobStatus> GetJobs(RaftNode node) =>
         FindTable(node)?.Jobs.Select(job => job.Value.GetStatus(JobState.GetName(job.Key))) ?? [];
 
-    private static WorkerTable? FindTable(RaftNode node) =>
-        (node.FindPart(WorkersPart.Instance.Name) as RaftNode<WorkerTable, WorkerCommand, WorkerResult>)?.LatestState.State;
+    private static WorkerTable? FindTable(RaftNode node) => node.Machines.Find<WorkerTable>()?.LatestState.State;
 
     /// <returns>Null if the cluster needs none, or this node does not know the zone.</returns>
     private static JobCalendar? CreateCalendarBefore(JobState job, DateTimeOffset occurrence)
@@ -103,7 +102,7 @@ public static class RaftJobOperations
     private static async Task ProposeAsync(RaftOperations operations, WorkerCommand command, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(operations);
-        var result = await operations.ProposeAsync(WorkersPart.Instance, command, cancellationToken).ConfigureAwait(false);
+        var result = await operations.ProposeAsync(command, cancellationToken).ConfigureAwait(false);
         if (result.Problem.Case is string problem) throw new RaftRequestException(RequestFailure.Rejected, problem);
     }
 }

@@ -32,9 +32,8 @@ public static class RaftSettingsExtensions
     /// <see cref="IOptions{TOptions}"/>, so that it keeps no value that was only tried.
     /// </para>
     /// </remarks>
-    public static TBuilder AddSettings<TBuilder>(
-        this TBuilder builder, string[]? sections = null, IConfigurationManager? configuration = null, TimeSpan? startTimeout = null)
-        where TBuilder : RaftClusterBuilder
+    public static RaftBuilder AddSettings(
+        this RaftBuilder builder, string[]? sections = null, IConfigurationManager? configuration = null, TimeSpan? startTimeout = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         if (startTimeout < TimeSpan.Zero || startTimeout > TimeSpan.FromDays(1))
@@ -56,9 +55,9 @@ public static class RaftSettingsExtensions
         services.AddSingleton(provider => CreateLoader(provider, configuration, startTimeout));
         services.AddHostedService(provider => provider.GetRequiredService<SettingsLoader>());
         services.AddHealthChecks().AddCheck<SettingsLoader>("raft-settings", HealthStatus.Unhealthy, ["ready"]);
-        return builder.AddPart(
-            provider => SettingsPart.Create((state, call, client) => GetCalls(provider).Answer(state, call, client)),
-            addToLocalVoter: (voter, _) => voter.AddSettings());
+        return builder.AddStateMachine(
+            provider => new SettingsStateMachine((state, call, client) => GetCalls(provider).Answer(state, call, client)),
+            settings => settings.ServeClients(), addToVoter: (voter, _) => voter.AddSettings());
     }
 
     /// <summary>Leaves an implementation that the application has chosen.</summary>
@@ -78,8 +77,8 @@ public static class RaftSettingsExtensions
 
     private static SettingsValidator GetValidator(IServiceProvider services) => services.GetRequiredService<SettingsValidator>();
 
-    private static IRaftClient<SettingsState, SettingsCommand, SettingsResult> GetClient(IServiceProvider services) =>
-        services.GetRequiredService<IRaftClient<SettingsState, SettingsCommand, SettingsResult>>();
+    private static IRaftClient<SettingsState> GetClient(IServiceProvider services) =>
+        services.GetRequiredService<IRaftClient<SettingsState>>();
 
     private static SettingsLoader CreateLoader(IServiceProvider services, IConfigurationManager? configuration, TimeSpan? startTimeout)
     {

@@ -30,8 +30,8 @@ public static class RaftSingletonExtensions
     /// services of one name differ in their choice, or if a process with a node has chosen <see cref="OnLeaseLost.Exit"/>. This calls
     /// <c>AddWorkers</c>, which every node needs too.
     /// </remarks>
-    public static RaftClusterBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftClusterBuilder builder, OnLeaseLost onLeaseLost, string? name = null, Action<WorkOptions>? configure = null)
+    public static RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
+        this RaftBuilder builder, OnLeaseLost onLeaseLost, string? name = null, Action<WorkOptions>? configure = null)
         where T : class, IHostedService
     {
         var services = Prepare(builder, onLeaseLost, name);
@@ -45,11 +45,6 @@ public static class RaftSingletonExtensions
         return builder;
     }
 
-    /// <inheritdoc cref="AddSingletonService{T}(RaftClusterBuilder, OnLeaseLost, string, Action{WorkOptions})"/>
-    public static RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftBuilder builder, OnLeaseLost onLeaseLost, string? name = null, Action<WorkOptions>? configure = null)
-        where T : class, IHostedService => (RaftBuilder)AddSingletonService<T>((RaftClusterBuilder)builder, onLeaseLost, name, configure);
-
     /// <summary>Makes singleton services of all hosted services that a function registers, such as those of a message bus.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="onLeaseLost">Usually <see cref="OnLeaseLost.Exit"/>, because few libraries can start twice in one process.</param>
@@ -61,10 +56,9 @@ public static class RaftSingletonExtensions
     /// is registered as a factory or an instance, which might return the old service.
     /// </exception>
     /// <remarks>The rules are those of <c>AddSingletonService</c>. Each service keeps its place in the order of the host.</remarks>
-    public static TBuilder AddSingletonServices<TBuilder>(
-        this TBuilder builder, OnLeaseLost onLeaseLost, Action<IServiceCollection> register, string? name = null,
+    public static RaftBuilder AddSingletonServices(
+        this RaftBuilder builder, OnLeaseLost onLeaseLost, Action<IServiceCollection> register, string? name = null,
         Action<WorkOptions>? configure = null)
-        where TBuilder : RaftClusterBuilder
     {
         ArgumentNullException.ThrowIfNull(register);
         var services = Prepare(builder, onLeaseLost, name);
@@ -81,7 +75,7 @@ public static class RaftSingletonExtensions
         return builder;
     }
 
-    private static IServiceCollection Prepare(RaftClusterBuilder builder, OnLeaseLost onLeaseLost, string? name)
+    private static IServiceCollection Prepare(RaftBuilder builder, OnLeaseLost onLeaseLost, string? name)
     {
         if (name is not null) WorkerRegistration.RequireName(name);
         if (!Enum.IsDefined(onLeaseLost))

@@ -14,14 +14,14 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds groups of workers to a cluster.</summary>
 public static class RaftWorkersExtensions
 {
-    /// <summary>Adds the part <c>workers</c>. Services can then inject <see cref="RaftWorkers"/>. Every node must call this.</summary>
+    /// <summary>Adds the state machine <c>workers</c>. Services can inject <see cref="RaftWorkers"/>. Every node must call this.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="options">For the members in this process; null for those of another call, or else the defaults.</param>
     /// <exception cref="InvalidOperationException">Another call has passed other options.</exception>
     /// <remarks>The members of the process leave their groups as soon as the host begins to stop.</remarks>
-    public static TBuilder AddWorkers<TBuilder>(this TBuilder builder, LeaseOptions? options = null) where TBuilder : RaftClusterBuilder
+    public static RaftBuilder AddWorkers(this RaftBuilder builder, LeaseOptions? options = null)
     {
-        if (WorkerRegistration.Find(builder.AddLeasePart(WorkersPart.Instance, options, ConfigureNode).Services) is not null)
+        if (WorkerRegistration.Find(builder.AddLeaseStateMachine(WorkerStateMachine.Instance, options, ConfigureNode).Services) is not null)
             return builder;
 
         builder.Services
@@ -29,12 +29,12 @@ public static class RaftWorkersExtensions
             .AddSingleton(CreateWorkers)
             .AddSingleton(provider => new StoppingWork(provider.GetRequiredService<RaftWorkers>().GetLongestStoppingTime))
             .AddHostedService<Shutdown>();
-        if (builder is RaftBuilder) builder.Services.AddHostedService<Monitoring>();
+        if (builder.IsNode) builder.Services.AddHostedService<Monitoring>();
         builder.Services.AddHealthChecks().AddCheck<HealthCheck>("raft-workers", tags: ["ready"]);
         return builder;
     }
 
-    private static void ConfigureNode(RaftPartBuilder<WorkerTable, WorkerCommand, WorkerResult> part) => part
+    private static void ConfigureNode(StateMachineBuilder<WorkerTable> workers) => workers
         .AddAlarm(WorkerAlarms.PartitionsUnserved, WorkerMonitor.DescribeUnserved)
         .AddAlarm(WorkerAlarms.JobOverdue, tables => tables.Select(JobMonitor.DescribeOverdue))
         .AddAlarm(WorkerAlarms.JobFailing, tables => tables.Select(JobMonitor.DescribeFailing))
@@ -43,10 +43,10 @@ public static class RaftWorkersExtensions
     private static RaftWorkers CreateWorkers(IServiceProvider provider)
     {
         var process = provider.GetRequiredService<RaftProcess>();
-        var client = provider.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>();
+        var client = provider.GetRequiredService<IRaftClient<WorkerTable>>();
         var services = new WorkerServices(
-            new WorkerConnection(client, process.PartScheduler),
-            provider.GetRequiredKeyedService<LeaseKeeper>(WorkersPart.Instance.Name), process.PartScheduler,
+            new WorkerConnection(client, process.WorkScheduler),
+            provider.GetRequiredKeyedService<LeaseKeeper>(WorkerStateMachine.Instance.Name), process.WorkScheduler,
             provider.GetRequiredService<IProcessEnvironment>().Network.Workers,
             provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory))
         {
@@ -66,7 +66,7 @@ public static class RaftWorkersExtensions
     {
         public Task StartAsync(CancellationToken cancellationToken)
         {
-            var node = host.Node.GetPart(WorkersPart.Instance);
+            var node = host.Node.Machines.Get<WorkerTable>();
             meters.Create(RaftMetrics.MeterName).CreateObservableUpDownCounter(
                 "rxraft.workers.partitions", () => WorkerMonitor.Measure(node), "{partition}",
                 "On the leader: partitions by rxraft.workers.group and rxraft.workers.state: working, stopping, failing, stuck or unowned");

@@ -16,11 +16,12 @@ public static class Raft
     /// <param name="startId">A random number, different at each start of each node. Disk ids and cluster identities come from it.</param>
     /// <param name="address">Where other nodes can reach this one; null if that is unknown.</param>
     /// <param name="maxLibraryLevel">The highest library level of the node. A higher one only imitates a later version.</param>
-    /// <param name="parts">All state machines of the node. By default a main one at level 1.</param>
+    /// <param name="stateMachines">All state machines of the node. By default a main one at level 1.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
         NodeId self, ClusterConfiguration listedMembers, ProtocolOptions settings, PersistentState recovered, ulong startId,
-        string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel, IReadOnlyList<PartSupport>? parts = null)
+        string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel,
+        IReadOnlyList<StateMachineSupport>? stateMachines = null)
     {
         Require(recovered.Log.Configuration.Metadata.LibraryLevel <= maxLibraryLevel,
             "a node understands the library level of its log; this one needs a newer version of RxRaft");
@@ -33,7 +34,7 @@ public static class Raft
         var committed = LogIndex.Max(stored.Snapshot.LastIncluded.Index, stored.Configuration.Metadata.RestoreIndex);
         var started = stored.ResetElectionDeadline() with { CommitIndex = committed };
         return ReportStart(started)
-            .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, parts ?? NodeInfo.DefaultParts, address))
+            .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, stateMachines ?? NodeInfo.DefaultMachines, address))
             .WithDerivedEffects(before: stored);            // writes the new start, and restores the snapshot
     }
 
@@ -113,7 +114,7 @@ public static class Raft
         Input.EndPause(var request, var pause) => Membership.OnEndPause(state, request, pause),
         Input.FinishUpgrade(var request) => Upgrades.OnFinishUpgrade(state, request),
         Input.UpgradeTried dryRun => Upgrades.OnUpgradeTried(state, dryRun),
-        Input.PartRequested(var part) => Upgrades.OnPartRequested(state, part),
+        Input.StateMachineRequested(var name) => Upgrades.OnStateMachineRequested(state, name),
         Input.TakeSnapshot(var request) => SnapshotRequests.OnTakeSnapshot(state, request),
         Input.ForeignPeerFound(var peer) => Identification.OnForeignPeerFound(state, peer),
         Input.ReachabilityChanged(var unreachable) =>

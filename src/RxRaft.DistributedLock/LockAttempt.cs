@@ -37,7 +37,7 @@ internal sealed record LockAttempt(LockTarget Target, TimeSpan Deadline)
         (LockEffect.WaitInQueue or LockEffect.WaitForKeeper, LockInput.Held(var token)) => Do(new LockEffect.Succeed(token)),
         (LockEffect.WaitInQueue(var until), LockInput.Done) when until == Deadline => Withdraw(WithdrawalTimeout, failure: null),
         (LockEffect.WaitInQueue, LockInput.Done) =>
-            Do(new LockEffect.WaitInQueue(Deadline)).LogWait("It is not free; 'rxraft parts' shows its holders"),
+            Do(new LockEffect.WaitInQueue(Deadline)).LogWait("It is not free; 'rxraft tables' shows its holders"),
 
         // No cleanup waits for a cluster that has just failed.
         (LockEffect.WaitInQueue, LockInput.Lost) => Withdraw(TimeSpan.Zero, failure: null),
@@ -73,7 +73,7 @@ internal sealed record LockAttempt(LockTarget Target, TimeSpan Deadline)
 
         // The client has already tried for its RequestTimeout, so this needs no backoff.
         RaftRequestException { Failure: not RequestFailure.Rejected } when now < Deadline => Repeat(now),
-        RaftRequestException { Cause: RejectionCause.PartNotActive } when now + InactiveBackoff < Deadline =>
+        RaftRequestException { Cause: RejectionCause.StateMachineNotActive } when now + InactiveBackoff < Deadline =>
             Do(new LockEffect.BackOff(now + InactiveBackoff)),
         _ => Do(new LockEffect.Fail(Failure)),
     };

@@ -12,13 +12,13 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds distributed locks to a cluster.</summary>
 public static class RaftLockExtensions
 {
-    /// <summary>Adds the part <c>locks</c>, and a <see cref="RaftLockProvider"/>, also as its three interfaces.</summary>
+    /// <summary>Adds the state machine <c>locks</c>, and a <see cref="RaftLockProvider"/>, also as its three interfaces.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>. Every node must add the locks.</param>
     /// <param name="options">For the locks of this process; null for those of another call, or else the defaults.</param>
     /// <exception cref="InvalidOperationException">Another call has passed other options.</exception>
-    public static TBuilder AddLocks<TBuilder>(this TBuilder builder, LeaseOptions? options = null) where TBuilder : RaftClusterBuilder
+    public static RaftBuilder AddLocks(this RaftBuilder builder, LeaseOptions? options = null)
     {
-        var services = builder.AddLeasePart(LockStateMachine.Part, options).Services;
+        var services = builder.AddLeaseStateMachine(LockStateMachine.Instance, options).Services;
         if (services.Any(service => service.ServiceType == typeof(LockMetrics))) return builder;
 
         services
@@ -27,13 +27,13 @@ public static class RaftLockExtensions
             .AddSingleton<IDistributedLockProvider>(provider => provider.GetRequiredService<RaftLockProvider>())
             .AddSingleton<IDistributedReaderWriterLockProvider>(provider => provider.GetRequiredService<RaftLockProvider>())
             .AddSingleton<IDistributedSemaphoreProvider>(provider => provider.GetRequiredService<RaftLockProvider>());
-        if (builder is RaftBuilder) services.AddHostedService<MetricsService>();
+        if (builder.IsNode) services.AddHostedService<MetricsService>();
         return builder;
     }
 
     private static RaftLockProvider CreateProvider(IServiceProvider provider) => RaftLockProvider.Create(
-        provider.GetRequiredService<IRaftClient<LockTable, LockCommand, LockResult>>(),
-        provider.GetRequiredKeyedService<LeaseKeeper>(LockStateMachine.Part.Name), provider.GetRequiredService<LockMetrics>(),
+        provider.GetRequiredService<IRaftClient<LockTable>>(),
+        provider.GetRequiredKeyedService<LeaseKeeper>(LockStateMachine.Instance.Name), provider.GetRequiredService<LockMetrics>(),
         provider.GetRequiredService<RaftProcess>().LeaseScheduler, disposeResources: () => default);
 
     /// <summary>Creates the metrics with the host, so that a voter's counters exist before their first event.</summary>

@@ -22,10 +22,10 @@ public sealed class RaftLockProvider
     /// <exception cref="ArgumentException">An option is wrong; the message names it.</exception>
     public static RaftLockProvider Connect(RaftClientOptions options, LeaseOptions? leases = null)
     {
-        var remote = RaftClient.ConnectToPart(options, LockStateMachine.Part);
+        var remote = RaftClient.Connect(options, LockStateMachine.Instance);
         var timers = new LeaseScheduler("RxRaft locks");
         var keeper = LeaseKeeper.Create(remote, LockStateMachine.Instance, leases ?? new(), timers);
-        return Create(remote, keeper, new(meterFactory: null, NullLoggerFactory.Instance), timers, () =>
+        return Create(remote.GetClient<LockTable>(), keeper, new(meterFactory: null, NullLoggerFactory.Instance), timers, () =>
         {
             timers.Dispose();
             return remote.DisposeAsync();
@@ -66,12 +66,12 @@ public sealed class RaftLockProvider
     IDistributedSemaphore IDistributedSemaphoreProvider.CreateSemaphore(string name, int maxCount) => CreateSemaphore(name, maxCount);
 
     internal static RaftLockProvider Create(
-        IRaftClient<LockTable, LockCommand, LockResult> cluster, LeaseKeeper keeper, LockMetrics metrics, IScheduler timers,
-        Func<ValueTask> disposeResources)
+        IRaftClient<LockTable> cluster, LeaseKeeper keeper, LockMetrics metrics, IScheduler timers, Func<ValueTask> disposeResources)
     {
-        var grants = cluster.Observe(LockStateMachine.Grants, keeper.Holder);
+        var grants = cluster.Observe(LockStateMachine.Grants.For(keeper.Holder));
         return new(new(new(cluster.ProposeAsync, ReadAsync, grants), keeper, timers, metrics), disposeResources);
 
-        Task ReadAsync(CancellationToken cancellationToken) => cluster.ReadAsync(LockStateMachine.Grants, keeper.Holder, cancellationToken);
+        Task ReadAsync(CancellationToken cancellationToken) =>
+            cluster.ReadAsync(LockStateMachine.Grants.For(keeper.Holder), cancellationToken);
     }
 }

@@ -99,9 +99,9 @@ internal sealed class KeptTypesGenerator : IIncrementalGenerator
     private static IEnumerable<INamedTypeSymbol> GetOwnTypes(Compilation compilation) =>
         TypeGraph.GetDeclaredTypes(compilation.Assembly.GlobalNamespace);
 
-    /// <summary>Returns the types of each state machine, each typed command, and all that a JSON context lists.</summary>
+    /// <summary>Returns the state of each state machine, each command, and all that a JSON context lists.</summary>
     private static IEnumerable<ITypeSymbol> FindRoots(Compilation compilation) => GetOwnTypes(compilation).SelectMany(type =>
-        type.AllInterfaces.Where(parent => parent.MetadataName == "IStateMachine`3" && parent.ContainingNamespace.Name == "RxRaft")
+        TypeGraph.GetParents(type).Where(parent => parent is { MetadataName: "RaftStateMachine`1", ContainingNamespace.Name: "RxRaft" })
             .SelectMany(machine => machine.TypeArguments.Concat(FindComparedTypes(type, compilation)))
             .Concat(ValueParts.GetCommandContracts(type).Select(_ => type))
             .Concat(TypeGraph.GetListedTypes(type, Listing)));

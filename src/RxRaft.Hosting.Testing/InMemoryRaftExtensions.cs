@@ -43,7 +43,7 @@ public static class InMemoryRaftExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(node);
-        var transport = node.GetService<TcpTransport>()
+        var transport = node.GetService<RaftHost>()?.Resources.Transport as TcpTransport
             ?? throw new InvalidOperationException("These services have no node: pass those of the application that calls AddRaft");
         var cluster = node.GetRequiredService<IOptions<RaftOptions>>().Value.Cluster;
         return services.PreventProcessExit()

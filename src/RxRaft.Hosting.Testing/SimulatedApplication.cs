@@ -65,8 +65,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     public static bool IsNode(ServiceDescriptor service) => service.ServiceType == typeof(RaftHost);
 
     /// <summary>Returns whether a service is from <c>AddRaftClient</c>.</summary>
-    public static bool IsRemoteClient(ServiceDescriptor service) =>
-        service.ServiceType.IsGenericType && service.ServiceType.GetGenericTypeDefinition() == typeof(RaftClient<,,>);
+    public static bool IsRemoteClient(ServiceDescriptor service) => service.ServiceType == typeof(ClientRegistration);
 
     /// <param name="onExited">Called if the host ends by itself.</param>
     /// <param name="kill">Ends the process without a shutdown.</param>

@@ -12,7 +12,7 @@ namespace RxRaft.Testing;
 public static class SimulatedClients
 {
     /// <summary>Starts a .NET host on a machine of its own, whose clock drifts like that of a node. The nodes need not run yet.</summary>
-    /// <param name="cluster">A cluster with services. Its nodes must call <c>ServeClients</c>, or have the parts that it uses.</param>
+    /// <param name="cluster">A cluster with services. Its nodes must serve the state machines that the client uses.</param>
     /// <param name="name">Names the client in transcripts and errors.</param>
     /// <param name="register">
     /// Adds its services, as in production. It must call <c>AddRaftClient</c>. Called for

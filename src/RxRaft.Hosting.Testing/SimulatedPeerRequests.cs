@@ -28,8 +28,8 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
 
     public void ServeRenewals(Func<string, byte[], byte[]> renew) => this.renew = renew;
 
-    public Task<byte[]?> RenewAsync(NodeId peer, string part, byte[] request, CancellationToken cancellationToken) =>
-        SendAsync(peer, receiver => Task.FromResult(receiver.renew(part, request)), cancellationToken);
+    public Task<byte[]?> RenewAsync(NodeId peer, string machineName, byte[] request, CancellationToken cancellationToken) =>
+        SendAsync(peer, receiver => Task.FromResult(receiver.renew(machineName, request)), cancellationToken);
 
     public TimeSpan? GetSilence(NodeId peer) => lastMessages.TryGetValue(peer, out var at) ? cluster.Now - at : null;
 

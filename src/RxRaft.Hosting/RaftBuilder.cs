@@ -1,5 +1,5 @@
-using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
+using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -7,13 +7,79 @@ using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Adds further services to a Raft node. Returned by <c>AddRaft</c>.</summary>
-public class RaftBuilder : RaftClusterBuilder
+/// <summary>Adds state machines and work to a node or a client. Its methods can be called in any order.</summary>
+/// <remarks><c>AddRaft</c> and <c>AddRaftClient</c> return it.</remarks>
+public sealed class RaftBuilder
 {
-    internal RaftBuilder(IServiceCollection services) : base(services) { }
+    internal RaftBuilder(IServiceCollection services, ClientRegistration? client = null) => (Services, Client) = (services, client);
 
-    /// <summary>The kinds of alarms that parts have added.</summary>
-    internal System.Collections.Generic.HashSet<AlarmKind> PartAlarms { get; } = [];
+    /// <summary>The services of the application.</summary>
+    public IServiceCollection Services { get; }
+
+    /// <summary>True after <c>AddRaft</c>, and false after <c>AddRaftClient</c>.</summary>
+    public bool IsNode => Client is null;
+
+    /// <summary>Null at a node.</summary>
+    internal ClientRegistration? Client { get; }
+
+    /// <summary>The kinds of alarms that state machines have added.</summary>
+    internal System.Collections.Generic.HashSet<AlarmKind> StateAlarms { get; } = [];
+
+    /// <summary>Adds a state machine. Services can then inject its <see cref="IRaftClient{TState}"/>, at any time.</summary>
+    /// <typeparam name="TState">Its state. Each state machine of an application needs a type of its own.</typeparam>
+    /// <param name="stateMachine">
+    /// Every node must add it. A client adds those that it uses, in any version, and needs only their names, serializers and levels.
+    /// </param>
+    /// <param name="configure">
+    /// Adds the handlers of its outboxes, its alarms and its drain. Called at once at a node. A client needs none of these.
+    /// </param>
+    /// <exception cref="InvalidOperationException">The services already contain a state machine with this state.</exception>
+    /// <remarks>The host does not start if two state machines have the same <see cref="RaftStateMachine.Name"/>.</remarks>
+    public RaftBuilder AddStateMachine<TState>(RaftStateMachine<TState> stateMachine, Action<StateMachineBuilder<TState>>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        return AddStateMachine(_ => stateMachine, configure);
+    }
+
+    /// <summary>Adds a state machine that is created from other services.</summary>
+    /// <param name="create">Called once, before the node starts or the client connects.</param>
+    /// <param name="configure">Adds the handlers of its outboxes, its alarms and its drain. Called at once at a node.</param>
+    /// <inheritdoc cref="AddStateMachine{TState}(RaftStateMachine{TState}, Action{StateMachineBuilder{TState}})"
+    ///     path="/*[not(self::summary or self::param)]"/>
+    public RaftBuilder AddStateMachine<TState>(
+        Func<IServiceProvider, RaftStateMachine<TState>> create, Action<StateMachineBuilder<TState>>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        return AddStateMachine(create, configure, addToVoter: (voter, application) =>
+            voter.AddStateMachine(Get<TState>(application), configure).ServeClients());
+    }
+
+    /// <param name="addToVoter">For a client: adds the state machine to its local voter. Also gets the services of the application.</param>
+    internal RaftBuilder AddStateMachine<TState>(
+        Func<IServiceProvider, RaftStateMachine<TState>> create, Action<StateMachineBuilder<TState>>? configure,
+        Action<RaftBuilder, IServiceProvider> addToVoter)
+    {
+        if (Services.Any(service => service.ServiceType == typeof(RegisteredStateMachine<TState>)))
+            throw new InvalidOperationException(
+                $"The services already contain a state machine with the state {TypeNotKeptException.FormatName(typeof(TState))}: "
+                + "add each state machine once, to a node or to a client, and give it a type of state of its own");
+
+        Services.AddSingleton(provider => new RegisteredStateMachine<TState>(create(provider)
+            ?? throw new InvalidOperationException($"The function that creates the state machine of {typeof(TState)} has returned null")));
+        Services.TryAddSingleton(provider => new RaftProcess(provider.GetRequiredService<IProcessEnvironment>()));
+        if (Client is { } client)
+        {
+            client.Add(Get<TState>, addToVoter);
+            Services.AddSingleton(provider => client.Get(provider).GetClient<TState>());
+            return this;
+        }
+
+        Services.AddSingleton(provider => new NodeStateMachine(RequireServices(Get<TState>(provider), provider)));
+        Services.AddSingleton(provider => new HostedNodeClient<TState>(provider.GetRequiredService<RaftHost>()));
+        Services.AddSingleton<IRaftClient<TState>>(provider => provider.GetRequiredService<HostedNodeClient<TState>>());
+        configure?.Invoke(new(this));
+        return this;
+    }
 
     /// <summary>Adds a service that runs only while this node is the leader.</summary>
     /// <typeparam name="T">
@@ -25,6 +91,7 @@ public class RaftBuilder : RaftClusterBuilder
     /// by default no limit.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
+    /// <exception cref="InvalidOperationException">This is the builder of a client.</exception>
     /// <remarks>
     /// It starts when the node gets the leader's lease. Its tokens are cancelled when that lease ends, and so before it starts on another
     /// node, unless the process is paused or clocks drift beyond <see cref="ProtocolOptions.ClockDriftBound"/>. At a shutdown, it can
@@ -40,6 +107,7 @@ public class RaftBuilder : RaftClusterBuilder
     public RaftBuilder AddLeaderService<[DynamicallyAccessedMembers(PublicConstructors)] T>(TimeSpan? progressTimeout = null)
         where T : class, IHostedService
     {
+        RequireNode(nameof(AddLeaderService), "use AddSingletonService of the package RxRaft.Coordination, or add it to the nodes");
         WorkContext.CheckTimeout(progressTimeout, nameof(progressTimeout));
         Services.TryAddScoped<T>();
         Services.AddHostedService(provider =>
@@ -54,73 +122,29 @@ public class RaftBuilder : RaftClusterBuilder
         return this;
     }
 
-    /// <summary>Lets processes outside the cluster use the state machine as remote clients, at the port of the node.</summary>
-    /// <param name="queries">The queries that clients may call; the same at every node. Clients can always read the whole state.</param>
-    /// <exception cref="InvalidOperationException">The node has no state machine.</exception>
+    /// <summary>Lets processes outside the cluster use all state machines as remote clients, at the port of the node.</summary>
+    /// <exception cref="InvalidOperationException">This is the builder of a client.</exception>
     /// <remarks>
-    /// The node rejects other queries and filters, also in its own process. The host does not start if two queries have one name, or one
-    /// is for another type of state.
+    /// The node then accepts only the <see cref="RaftStateMachine.Queries"/>, also in its own process. The host does not start without a
+    /// state machine. Locks, workers, settings and the tables of Orleans are served even without this call.
     /// </remarks>
-    public RaftBuilder ServeClients(params IEnumerable<RaftQuery> queries)
+    public RaftBuilder ServeClients()
     {
-        ArgumentNullException.ThrowIfNull(queries);
-        if (!HasStateMachine) throw new InvalidOperationException("ServeClients needs a state machine: pass one to AddRaft");
-
-        foreach (var query in queries) Services.AddSingleton(query);
-        Services.TryAddSingleton<ServedQueries>();
+        RequireNode(nameof(ServeClients), "call it at the nodes");
+        Services.AddSingleton(new ServedState(Type: null));
         return this;
     }
 
-    private protected virtual bool HasStateMachine => false;
-}
+    private static RaftStateMachine<TState> Get<TState>(IServiceProvider provider) =>
+        provider.GetRequiredService<RegisteredStateMachine<TState>>().Value;
 
-/// <summary>Adds further services to a Raft node with a state machine. Returned by <c>AddRaft</c>.</summary>
-/// <typeparam name="TState">The state of the state machine.</typeparam>
-/// <typeparam name="TCommand">Its commands.</typeparam>
-/// <typeparam name="TResult">Their results.</typeparam>
-public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
-{
-    internal RaftBuilder(IServiceCollection services) : base(services) { }
+    private static RaftStateMachine RequireServices(RaftStateMachine stateMachine, IServiceProvider services) =>
+        (stateMachine as IHostedStateMachine)?.FindMissingService(services) is { } problem
+            ? throw new InvalidOperationException($"The state machine '{stateMachine.Name}' cannot be used: {problem}")
+            : stateMachine;
 
-    private protected override bool HasStateMachine => true;
-
-    /// <summary>Lets the leader do the work that waits in an <see cref="Outbox{T}"/> of the state, each item at least once.</summary>
-    /// <typeparam name="TItem">Describes the work.</typeparam>
-    /// <typeparam name="THandler">
-    /// Resolved anew for each attempt, in its own scope. Registered as scoped unless the application has registered it before.
-    /// </typeparam>
-    /// <param name="pending">Selects the outbox; null while the state has none. Called after commands, so it must be quick.</param>
-    /// <param name="done">
-    /// Creates the command that is proposed when the handler has returned, from the item's key. <c>Apply</c> must pass that key to
-    /// <see cref="Outbox{T}.Remove"/>. The command may be applied twice.
-    /// </param>
-    /// <param name="options">The limits and retries of this outbox; null for the defaults.</param>
-    /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
-    /// <remarks>
-    /// An item that is late raises <see cref="AlarmKind.OutboxStuck"/>. In a cluster that was restored under another name, nothing is
-    /// done before <see cref="RaftOperations.StartOutboxAsync"/>. The host does not start if two outboxes have the same name.
-    /// </remarks>
-    public RaftBuilder<TState, TCommand, TResult> AddOutbox<
-        TItem, [DynamicallyAccessedMembers(PublicConstructors)] THandler>(
-        Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done, OutboxOptions? options = null)
-        where THandler : class, IOutboxHandler<TItem>
+    private void RequireNode(string method, string remedy)
     {
-        new RaftPartBuilder<TState, TCommand, TResult>(this, PartLevel.Main).AddOutbox<TItem, THandler>(pending, done, options);
-        return this;
-    }
-
-    /// <inheritdoc cref="RaftBuilder.AddLeaderService{T}"/>
-    public new RaftBuilder<TState, TCommand, TResult> AddLeaderService<
-        [DynamicallyAccessedMembers(PublicConstructors)] T>(TimeSpan? progressTimeout = null) where T : class, IHostedService
-    {
-        base.AddLeaderService<T>(progressTimeout);
-        return this;
-    }
-
-    /// <inheritdoc cref="RaftBuilder.ServeClients"/>
-    public new RaftBuilder<TState, TCommand, TResult> ServeClients(params IEnumerable<RaftQuery> queries)
-    {
-        base.ServeClients(queries);
-        return this;
+        if (!IsNode) throw new InvalidOperationException($"{method} needs a node, but this is a client of AddRaftClient: {remedy}");
     }
 }

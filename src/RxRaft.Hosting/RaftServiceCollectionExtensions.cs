@@ -1,6 +1,5 @@
 using System.Linq;
 using System.Reactive.Concurrency;
-using System.Reactive.Linq;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -13,144 +12,68 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds a Raft node, or a client of a cluster, to the services of an application.</summary>
 public static class RaftServiceCollectionExtensions
 {
-    /// <summary>Adds a node for leader election and parts, with options from a configuration section.</summary>
+    /// <summary>Adds a node, with options from a configuration section. Without a state machine it only elects a leader.</summary>
     /// <param name="services">Services of the application. They can contain one node.</param>
     /// <param name="section">Contains the properties of <see cref="RaftOptions"/>.</param>
+    /// <returns>Adds state machines and work.</returns>
     /// <remarks>
-    /// Services can inject <see cref="RaftNode"/> and its <see cref="TcpTransport"/> after the host has started. At any time they
-    /// can inject <see cref="RaftOperations"/>, <c>IObservable&lt;Leadership&gt;</c>, the lease as
-    /// <c>IObservable&lt;Option&lt;Term&gt;&gt;</c>, and <c>IObservable&lt;RaftNode&gt;</c>, which emits the node once it has started and
-    /// has <see cref="StartedNodeExtensions"/>. A <see cref="TimeProvider"/> and an <see cref="IScheduler"/> in real time are added, unless
-    /// the application has its own. Services that use them for their timers can be tested in virtual time.
+    /// Services can inject <see cref="IRaftNode"/> and <see cref="RaftOperations"/> at any time. A <see cref="TimeProvider"/> and an
+    /// <see cref="IScheduler"/> in real time are added, unless the application has its own. Services that use them for their timers can be
+    /// tested in virtual time.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
-    public static RaftBuilder AddRaft(this IServiceCollection services, IConfiguration section) =>
-        services.AddNode(ConfigureFrom(section));
+    public static RaftBuilder AddRaft(this IServiceCollection services, IConfiguration section)
+    {
+        ArgumentNullException.ThrowIfNull(section);
+        return services.AddRaft(options => StrictOptionsBinder.Bind(section, options));
+    }
 
-    /// <summary>Adds a node for leader election and parts, with options that are set in code.</summary>
+    /// <summary>Adds a node, with options that are set in code.</summary>
     /// <param name="services">Services of the application. They can contain one node.</param>
     /// <param name="configure">Sets the options. Called once.</param>
     /// <inheritdoc cref="AddRaft(IServiceCollection, IConfiguration)" path="/*[not(self::param)]"/>
-    public static RaftBuilder AddRaft(this IServiceCollection services, Action<RaftOptions> configure) =>
-        services.AddNode(ConfigureFrom(configure));
-
-    /// <summary>Adds a node with a replicated state machine.</summary>
-    /// <param name="services">Services of the application. They can contain one node.</param>
-    /// <param name="section">Contains the properties of <see cref="RaftOptions"/>.</param>
-    /// <param name="stateMachine">Must behave the same on every node.</param>
-    /// <remarks>
-    /// In addition to the types that <see cref="AddRaft(IServiceCollection, IConfiguration)"/> provides, services can inject
-    /// <see cref="RaftNode{TState, TCommand, TResult}"/> and an observable of it. At any time they can inject
-    /// <see cref="IRaftClient{TState, TCommand, TResult}"/>. Its first request starts the node, if the host has not done that yet.
-    /// Its observations and feeds only wait for the start, without a limit.
-    /// </remarks>
-    /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
-    public static RaftBuilder<TState, TCommand, TResult> AddRaft<TState, TCommand, TResult>(
-        this IServiceCollection services, IConfiguration section, IStateMachine<TState, TCommand, TResult> stateMachine)
-    {
-        ArgumentNullException.ThrowIfNull(stateMachine);
-        return services.AddRaft(section, _ => stateMachine);
-    }
-
-    /// <summary>Adds a node with a replicated state machine that is created from other services.</summary>
-    /// <param name="services">Services of the application. They can contain one node.</param>
-    /// <param name="section">Contains the properties of <see cref="RaftOptions"/>.</param>
-    /// <param name="stateMachine">Creates the state machine. Called once, when the host starts.</param>
-    /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
-    public static RaftBuilder<TState, TCommand, TResult> AddRaft<TState, TCommand, TResult>(
-        this IServiceCollection services, IConfiguration section,
-        Func<IServiceProvider, IStateMachine<TState, TCommand, TResult>> stateMachine)
-    {
-        ArgumentNullException.ThrowIfNull(stateMachine);
-        return services.AddNode(ConfigureFrom(section), stateMachine);
-    }
-
-    /// <summary>Adds a node with a replicated state machine, with options that are set in code.</summary>
-    /// <param name="services">Services of the application. They can contain one node.</param>
-    /// <param name="configure">Sets the options. Called once.</param>
-    /// <param name="stateMachine">Must behave the same on every node.</param>
-    /// <inheritdoc cref="AddRaft{S,C,R}(IServiceCollection, IConfiguration, IStateMachine{S,C,R})" path="/*[not(self::param)]"/>
-    public static RaftBuilder<TState, TCommand, TResult> AddRaft<TState, TCommand, TResult>(
-        this IServiceCollection services, Action<RaftOptions> configure, IStateMachine<TState, TCommand, TResult> stateMachine)
-    {
-        ArgumentNullException.ThrowIfNull(stateMachine);
-        return services.AddNode(ConfigureFrom(configure), _ => stateMachine);
-    }
-
-    /// <summary>Adds a client of a cluster that runs in other processes. Its nodes must call <c>ServeClients</c>.</summary>
-    /// <param name="services">Services of the application. They can contain clients of several state machines.</param>
-    /// <param name="section">Contains the properties of <see cref="RaftClientOptions"/>.</param>
-    /// <param name="stateMachine">That of the nodes, in any version. The client uses only its serializers and feature levels.</param>
-    /// <returns>Adds the parts that the application uses. They share the connections.</returns>
-    /// <exception cref="InvalidOperationException">
-    /// The services already contain a node or a client with these types. Calls with the same section are allowed, and share one client.
-    /// </exception>
-    /// <remarks>
-    /// Services can inject <see cref="IRaftClient{TState, TCommand, TResult}"/> or <see cref="RaftClient{TState, TCommand, TResult}"/> at
-    /// any time, and a <see cref="TimeProvider"/> and an <see cref="IScheduler"/> as after <c>AddRaft</c>. The client connects when it is
-    /// first injected, and logs its connections. The host starts without the cluster, but not with an option that is wrong or unknown.
-    /// <para>
-    /// In the environment Development, a client without <see cref="RaftClientOptions.Addresses"/> gets a voter in its own process, in
-    /// memory, and logs a warning. That voter runs the client's state machine and parts, but no outbox. After <c>UseInMemoryRaft</c>,
-    /// and while a build writes OpenAPI documents, a client gets such a voter even with addresses. Otherwise, addresses are required.
-    /// </para>
-    /// </remarks>
-    public static RaftClusterBuilder AddRaftClient<TState, TCommand, TResult>(
-        this IServiceCollection services, IConfiguration section, IStateMachine<TState, TCommand, TResult> stateMachine)
-    {
-        ArgumentNullException.ThrowIfNull(services);
-        ArgumentNullException.ThrowIfNull(section);
-        ArgumentNullException.ThrowIfNull(stateMachine);
-        if (ClientSection.Find(services, section, stateMachine.GetType()) is { } added) return added.Builder;
-
-        var builder = services.AddRaftClient(options => StrictOptionsBinder.Bind(section, options), stateMachine);
-        services.AddSingleton(new ClientSection(section, stateMachine.GetType(), builder));
-        return builder;
-    }
-
-    /// <summary>Adds a client of a cluster that runs in other processes, with options that are set in code.</summary>
-    /// <param name="services">Services of the application. They can contain clients of several state machines.</param>
-    /// <param name="configure">Sets the options. Called once.</param>
-    /// <param name="stateMachine">That of the nodes, in any version.</param>
-    /// <inheritdoc cref="AddRaftClient{S,C,R}(IServiceCollection, IConfiguration, IStateMachine{S,C,R})" path="/*[not(self::param)]"/>
-    public static RaftClusterBuilder AddRaftClient<TState, TCommand, TResult>(
-        this IServiceCollection services, Action<RaftClientOptions> configure, IStateMachine<TState, TCommand, TResult> stateMachine)
+    public static RaftBuilder AddRaft(this IServiceCollection services, Action<RaftOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configure);
-        ArgumentNullException.ThrowIfNull(stateMachine);
-        var builder = new RaftClusterBuilder(services)
-        {
-            GetSender = provider => provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>().Sender,
-            HasLocalVoter = provider => provider.GetRequiredService<LocalVoter<TState, TCommand, TResult>>().HasStarted,
-            ClientAliases = [typeof(IRaftClient<TState, TCommand, TResult>), typeof(IRaftClient<TState>), typeof(RaftClient<TState>)],
-        };
-        ClientRegistration.AddConfigured(services, stateMachine, configure, builder.ClientParts, AddLocalVoter);
-        return builder;
+        if (services.Any(service => service.ServiceType == typeof(RaftHost)))
+            throw new InvalidOperationException("AddRaft was called twice: an application can have only one Raft node");
 
-        void AddLocalVoter(IServiceCollection own, Action<RaftOptions> configureVoter, IServiceProvider application)
-        {
-            var voter = stateMachine is NoStateMachine
-                ? own.AddRaft(configureVoter)
-                : own.AddRaft(configureVoter, stateMachine).ServeClients();
-            foreach (var addPart in builder.LocalVoterParts) addPart(voter, application);
-        }
+        services.AddOptions<RaftOptions>().ValidateOnStart().Configure(configure);
+        services.AddHost();
+        return new(services);
     }
 
-    /// <summary>Adds a client that uses only parts of a cluster, such as its locks.</summary>
-    /// <param name="services">Services of the application. They can contain one such client.</param>
-    /// <param name="section">Contains the properties of <see cref="RaftClientOptions"/>.</param>
-    /// <returns>Adds the parts.</returns>
-    /// <exception cref="InvalidOperationException">The services already contain such a client, but not from the same section.</exception>
-    public static RaftClusterBuilder AddRaftClient(this IServiceCollection services, IConfiguration section) =>
-        services.AddRaftClient(section, NoStateMachine.Instance);
+    /// <summary>Adds a client of a cluster that runs in other processes. Its nodes must call <c>ServeClients</c>.</summary>
+    /// <param name="services">Services of the application. They can contain clients of several clusters.</param>
+    /// <param name="section">Contains the properties of <see cref="RaftClientOptions"/>. Calls with one section share a client.</param>
+    /// <returns>Adds the state machines and the work that the application uses. They share the connections.</returns>
+    /// <remarks>
+    /// A <see cref="TimeProvider"/> and an <see cref="IScheduler"/> are added as by <c>AddRaft</c>. The client connects when it is first
+    /// needed, and logs its connections. The host starts without the cluster, but not with an option that is wrong or unknown.
+    /// <para>
+    /// In the environment Development, a client without <see cref="RaftClientOptions.Addresses"/> gets a voter in its own process, in
+    /// memory, and logs a warning. That voter runs the client's state machines, but no outbox. After <c>UseInMemoryRaft</c>,
+    /// and while a build writes OpenAPI documents, a client gets such a voter even with addresses. Otherwise, addresses are required.
+    /// </para>
+    /// </remarks>
+    public static RaftBuilder AddRaftClient(this IServiceCollection services, IConfiguration section)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(section);
+        return ClientRegistration.Add(services, section, options => StrictOptionsBinder.Bind(section, options));
+    }
 
-    /// <summary>Adds a client that uses only parts of a cluster, with options that are set in code.</summary>
-    /// <param name="services">Services of the application. They can contain one such client.</param>
+    /// <summary>Adds a client of a cluster that runs in other processes, with options that are set in code.</summary>
+    /// <param name="services">Services of the application. They can contain clients of several clusters.</param>
     /// <param name="configure">Sets the options. Called once.</param>
     /// <inheritdoc cref="AddRaftClient(IServiceCollection, IConfiguration)" path="/*[not(self::param)]"/>
-    public static RaftClusterBuilder AddRaftClient(this IServiceCollection services, Action<RaftClientOptions> configure) =>
-        services.AddRaftClient(configure, NoStateMachine.Instance);
+    public static RaftBuilder AddRaftClient(this IServiceCollection services, Action<RaftClientOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(configure);
+        return ClientRegistration.Add(services, section: null, configure);
+    }
 
     /// <summary>
     /// Adds a health check that fails unless the node takes part in its cluster: it is a member, completes a linearizable read, and
@@ -208,91 +131,48 @@ public static class RaftServiceCollectionExtensions
             maxStoppingTime);
     }
 
-    private static Action<OptionsBuilder<RaftOptions>> ConfigureFrom(IConfiguration section)
+    private static ClientServingStarter CreateClientServing(IServiceProvider provider)
     {
-        ArgumentNullException.ThrowIfNull(section);
-        return builder => builder.Configure(options => StrictOptionsBinder.Bind(section, options));
+        var states = provider.GetServices<ServedState>().Select(served => served.Type).ToList();
+        return new(IsNeeded: states is not [], host =>
+            new ServedStateMachines(host.Node, host.Resources.Clients, () => host.Resources.Peers.Addresses)
+                .Start(host.Node.Machines.All.Where(machine => states.Contains(null) || states.Contains(machine.StateType))));
     }
 
-    private static Action<OptionsBuilder<RaftOptions>> ConfigureFrom(Action<RaftOptions> configure)
+    private static HostedNode CreateNode(IServiceProvider provider)
     {
-        ArgumentNullException.ThrowIfNull(configure);
-        return builder => builder.Configure(configure);
+        // The id may be read after the disposal of the provider.
+        var (options, hostName) = (provider.GetRequiredService<IOptions<RaftOptions>>(), provider.GetRequiredService<HostName>());
+        return new(
+            provider.GetRequiredService<NodeStart>(), () => ResolvedRaftOptions.Require(options.Value, hostName.Name).NodeId, provider);
     }
 
-    private static RaftBuilder<TState, TCommand, TResult> AddNode<TState, TCommand, TResult>(
-        this IServiceCollection services, Action<OptionsBuilder<RaftOptions>> configureOptions,
-        Func<IServiceProvider, IStateMachine<TState, TCommand, TResult>> createStateMachine)
+    private static void AddHost(this IServiceCollection services)
     {
-        services.AddHost(configureOptions, (provider, options) =>
-            RaftNode.Run(options, provider.GetRequiredService<RegisteredStateMachine<TState, TCommand, TResult>>().Value));
-        services.AddSingleton(provider => (RaftNode<TState, TCommand, TResult>)provider.GetRequiredService<RaftHost>().Node);
-        if (TypedCommands.AreUsedBy<TState, TCommand, TResult>())
-            services.AddSingleton(provider => (RaftNode<TState>)provider.GetRequiredService<RaftHost>().Node);
-        ClientRegistration.AddStartedNode(services, provider =>
-            provider.GetRequiredService<RaftHost>().NodeStarted.Cast<RaftNode<TState, TCommand, TResult>>());
-        ClientRegistration.Add(
-            services, provider => HostedNodeClient<TState, TCommand, TResult>.Create(provider, part: null), createStateMachine);
-        services.AddSingleton(ServeClients<TState, TCommand, TResult>);
-        return new(services);
-    }
-
-    private static RaftBuilder AddNode(this IServiceCollection services, Action<OptionsBuilder<RaftOptions>> configureOptions)
-    {
-        services.AddHost(configureOptions, (_, options) => RaftNode.Run(options));
-        services.AddSingleton(ServeParts);
-        return new(services);
-    }
-
-    private static ClientServingStarter ServeClients<TState, TCommand, TResult>(IServiceProvider provider)
-    {
-        if (provider.GetService<ServedQueries>() is not { } queries) return ServeParts(provider);
-
-        return new(IsNeeded: true, host => ((RaftNode<TState, TCommand, TResult>)host.Node)
-            .ServeClients(host.Resources.Clients, () => host.Resources.Peers.Addresses, queries.All));
-    }
-
-    private static ClientServingStarter ServeParts(IServiceProvider provider) => new(
-        IsNeeded: provider.GetRequiredService<IServiceProviderIsService>().IsService(typeof(RaftPart)),
-        host => new ServedStateMachines(host.Node, host.Resources.Clients, () => host.Resources.Peers.Addresses).Start());
-
-    private static void AddHost(
-        this IServiceCollection services, Action<OptionsBuilder<RaftOptions>> configureOptions,
-        Func<IServiceProvider, RaftNodeOptions, RaftNode> startNode)
-    {
-        ArgumentNullException.ThrowIfNull(services);
-        if (services.Any(service => service.ServiceType == typeof(RaftHost)))
-            throw new InvalidOperationException("AddRaft was called twice: an application can have only one Raft node");
-
         services.AddMetrics();
         FailureExitCode.AddTo(services);
         services.AddWorkContext();
-        configureOptions(services.AddOptions<RaftOptions>().ValidateOnStart());
         services.AddSingleton<IPostConfigureOptions<RaftOptions>, SingleNode>();
         services.TryAddSingleton(new HostName(Environment.MachineName));
-        services.AddSingleton<IValidateOptions<RaftOptions>>(provider =>
-            new RaftOptionsValidator(() => provider.GetRequiredService<HostName>().Name));
+        services.AddSingleton<IValidateOptions<RaftOptions>, RaftOptionsValidator>();
 
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
 
         services.AddSingleton<NodeStarter>(provider => options =>
-            startNode(provider, options with { Parts = [.. provider.GetServices<RaftPart>()] }));
+            RaftNode.Run(options, provider.GetServices<NodeStateMachine>().Select(machine => machine.Value)));
+        services.AddSingleton(CreateClientServing);
         services.AddSingleton<INodeEnvironment, SystemEnvironment>();
         services.AddSingleton(_ => new NodeHistory(DefaultScheduler.Instance));
         services.AddSingleton<HostedOutboxes>();
         services.AddSingleton<NodeFactory>();
+        services.AddSingleton<NodeStart>();
         services.AddSingleton<RaftHost>();
         services.AddSingleton<HostedOperators>();
         services.AddSingleton<OperatorServingStarter>(provider => provider.GetRequiredService<HostedOperators>().Start);
         services.AddSingleton(provider =>
             new RaftOperations(provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<HostedOperators>()));
         services.AddHostedService(provider => provider.GetRequiredService<RaftHost>());
-        services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Node);
-        services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Resources.Transport as TcpTransport
-            ?? throw new NotSupportedException($"A simulated node has no {nameof(TcpTransport)}: replace the service that needs it"));
-        services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().NodeStarted);
-        services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Leadership);
-        services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Lease);
+        services.AddSingleton<IRaftNode>(CreateNode);
     }
 }

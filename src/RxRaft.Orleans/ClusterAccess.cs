@@ -11,8 +11,8 @@ internal sealed record ClusterAccess(string Cluster, TimeSpan RequestTimeout, Ra
 {
     public static ClusterAccess Of(IServiceProvider services)
     {
-        var client = services.GetRequiredService<IRaftClient<OrleansState, OrleansCommand, Answer<bool>>>();
-        if (client is RaftClient<OrleansState, OrleansCommand, Answer<bool>> { Options: var remote })
+        var client = services.GetRequiredService<IRaftClient<OrleansState>>();
+        if (RaftClient.Find(client) is { Options: var remote })
             return new(remote.Cluster, remote.RequestTimeout, Node: null);
 
         var node = services.GetRequiredService<IOptions<RaftOptions>>().Value;

@@ -11,17 +11,17 @@ internal static class IdentityWatch
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     /// <summary>An observation gets an answer, with the identity, after each reconnection.</summary>
-    /// <param name="check">See <see cref="RaftClient{TState, TCommand, TResult}.CheckClusterIdentity"/>.</param>
-    public static IDisposable Start(RaftClient<OrleansState, OrleansCommand, Answer<bool>> client, Action<ClusterIdentity> check)
+    /// <param name="check">See <see cref="RaftClient.CheckClusterIdentity"/>.</param>
+    public static IDisposable Start(RaftClient client, Action<ClusterIdentity> check)
     {
-        client.CheckClusterIdentity = check;
-        return KeepSubscribed(client.Observe(OrleansQueries.Ping));
+        client.CheckClusterIdentity<OrleansState>(check);
+        return KeepSubscribed(client.GetClient<OrleansState>().Observe(OrleansQueries.Ping));
     }
 
     /// <summary>A node never follows a new cluster: it only has no leader. So a remote client asks its peers while that lasts.</summary>
     /// <param name="check">Gets the node's own identity, and then that of a peer with a quorum.</param>
-    public static IDisposable Start(IObservable<RaftNode> started, RaftOptions options, Action<ClusterIdentity> check) => KeepSubscribed(
-        started.SelectMany(node => Observable.Interval(Period)
+    public static IDisposable Start(IRaftNode node, RaftOptions options, Action<ClusterIdentity> check) => KeepSubscribed(
+        node.Role.Take(1).SelectMany(_ => Observable.Interval(Period)
             .Select(_ => node.Status is { Leader: null, ClusterIdentity.Value: not 0 } && options.Peers.Count > 1)
             .DistinctUntilChanged()
             .Select(asks => asks ? Observable.FromAsync(token => AskPeersAsync(node, options, check, token)) : Observable.Empty<bool>())
@@ -29,7 +29,7 @@ internal static class IdentityWatch
             .Switch()));
 
     private static async Task<bool> AskPeersAsync(
-        RaftNode node, RaftOptions options, Action<ClusterIdentity> check, CancellationToken token)
+        IRaftNode node, RaftOptions options, Action<ClusterIdentity> check, CancellationToken token)
     {
         check(node.Status.ClusterIdentity);
         var others = options.Peers.Where(peer => ulong.Parse(peer.Key, CultureInfo.InvariantCulture) != node.Id.Value);
@@ -41,15 +41,15 @@ internal static class IdentityWatch
             RequestTimeout = Timeout.InfiniteTimeSpan,
             Tls = options.Tls,
         };
-        var client = RaftClient.ConnectToPart(remote, OrleansPart.Definition);
+        var client = RaftClient.Connect(remote, OrleansStateMachine.Instance);
         await using (client.ConfigureAwait(false))
         {
-            client.CheckClusterIdentity = check;
-            return await client.ReadAsync(OrleansQueries.Ping, token).ConfigureAwait(false);
+            client.CheckClusterIdentity<OrleansState>(check);
+            return await client.GetClient<OrleansState>().ReadAsync(OrleansQueries.Ping, token).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Tries again after each failure but that of the check. For example, a node may not have the part yet.</summary>
+    /// <summary>Tries again after each failure but that of the check. For example, a node may not have the state machine yet.</summary>
     private static IDisposable KeepSubscribed<T>(IObservable<T> source) => source
         .RetryWhen(failures => failures.TakeWhile(failure => failure is not OrleansException).Delay(Period))
         .Subscribe();

@@ -18,21 +18,21 @@ public static class RaftClusteringExtensions
     /// <summary>Tells <c>MapRaft</c> that the start of this process waits for a quorum. It has the same key.</summary>
     private const string SiloKey = "orleans-silo";
 
-    /// <summary>Lets a silo keep its tables in a Raft cluster, as the part <c>orleans</c>.</summary>
+    /// <summary>Lets a silo keep its tables in a Raft cluster, as the state machine <c>orleans</c>.</summary>
     /// <param name="builder">The silo.</param>
     /// <param name="raft">From <c>AddRaft</c> in a voter, and from <c>AddRaftClient</c> in any other silo.</param>
     /// <remarks>
     /// Provides the membership table. It also provides the reminders and the default grain storage, unless the silo has other providers for
-    /// them. The silo starts when all nodes have the part: see <c>AddOrleansTables</c>.
+    /// them. The silo starts when all nodes have the state machine: see <c>AddOrleansTables</c>.
     /// </remarks>
     /// <exception cref="ArgumentException">The two builders belong to different applications.</exception>
     /// <exception cref="InvalidOperationException">The method was called before.</exception>
-    public static ISiloBuilder UseRaftClustering(this ISiloBuilder builder, RaftClusterBuilder raft)
+    public static ISiloBuilder UseRaftClustering(this ISiloBuilder builder, RaftBuilder raft)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         AddTableClient(services, raft);
-        services.AddKeyedSingleton<RaftPart>(SiloKey, OrleansPart.Definition);
+        services.AddKeyedSingleton<RaftStateMachine>(SiloKey, OrleansStateMachine.Instance);
         services.AddSingleton<SiloGuard>().AddSingleton<IMembershipTable, RaftMembershipTable>();
 
         // A provider that is added later replaces ours. One that was added earlier must stay, too: it has the application's data.
@@ -64,14 +64,14 @@ public static class RaftClusteringExtensions
     /// <param name="raft">From <c>AddRaftClient</c>, or from <c>AddRaft</c> if the process has a node.</param>
     /// <exception cref="ArgumentException">The two builders belong to different applications.</exception>
     /// <exception cref="InvalidOperationException">The method was called before.</exception>
-    public static IClientBuilder UseRaftClustering(this IClientBuilder builder, RaftClusterBuilder raft)
+    public static IClientBuilder UseRaftClustering(this IClientBuilder builder, RaftBuilder raft)
     {
         ArgumentNullException.ThrowIfNull(builder);
         AddTableClient(builder.Services, raft);
         return builder;
     }
 
-    private static void AddTableClient(IServiceCollection services, RaftClusterBuilder raft)
+    private static void AddTableClient(IServiceCollection services, RaftBuilder raft)
     {
         ArgumentNullException.ThrowIfNull(raft);
         if (raft.Services != services)

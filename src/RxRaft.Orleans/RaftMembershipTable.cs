@@ -75,7 +75,7 @@ internal sealed class RaftMembershipTable(
     /// <remarks>Only one process can have the node's disk. With the same id and another disk, no request succeeds.</remarks>
     private async Task<string?> DeclarePredecessorsDeadAsync(CancellationToken token)
     {
-        // This removes nothing. It fails until all nodes have the part, whereas a read would return an empty table.
+        // This removes nothing. It fails until all nodes have the state machine, whereas a read would return an empty table.
         await tables.WriteAsync(new RemoveDeadSilos(ClusterId, Before: 0), token).ConfigureAwait(false);
         if (guard.Node is not { } node) return null;
 

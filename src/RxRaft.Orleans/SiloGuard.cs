@@ -14,7 +14,7 @@ namespace RxRaft.Orleans;
 /// </remarks>
 internal sealed class SiloGuard : IDisposable
 {
-    private readonly Lazy<RaftNode>? node;
+    private readonly IRaftNode? node;
     private readonly IFatalErrorHandler fatalErrors;
     private readonly ClusterMembershipOptions membership;
     private readonly ILogger logger;
@@ -26,24 +26,24 @@ internal sealed class SiloGuard : IDisposable
     private string? refusal;
 
     public SiloGuard(
-        IRaftClient<OrleansState, OrleansCommand, Answer<bool>> client, ClusterAccess access, IServiceProvider services,
+        IRaftClient<OrleansState> client, ClusterAccess access, IServiceProvider services,
         IOptions<ClusterMembershipOptions> membership, IFatalErrorHandler fatalErrors,
         IHostApplicationLifetime lifetime, ILogger<SiloGuard> logger)
     {
         (this.fatalErrors, this.membership, this.logger, stopping) = (fatalErrors, membership.Value, logger, lifetime.ApplicationStopping);
         onStopping = stopping.Register(() => LimitStatusUpdates(access.RequestTimeout));
         onStopped = lifetime.ApplicationStopped.Register(() => TryRefuse("The silo has stopped"));      // its process may keep running
-        node = access.Node is null ? null : new(services.GetRequiredService<RaftNode>);
-        observation = client is RaftClient<OrleansState, OrleansCommand, Answer<bool>> remote
+        node = access.Node is null ? null : services.GetRequiredService<IRaftNode>();
+        observation = RaftClient.Find(client) is { } remote
             ? IdentityWatch.Start(remote, CheckIdentity)
-            : IdentityWatch.Start(services.GetRequiredService<IObservable<RaftNode>>(), access.Node!, CheckIdentityOnceUsed);
+            : IdentityWatch.Start(node!, access.Node!, CheckIdentityOnceUsed);
     }
 
     /// <summary>Why all requests fail from now on; null while they are sent.</summary>
     public string? Refusal => Volatile.Read(ref refusal);
 
-    /// <summary>The node of this process; null if it uses the tables remotely. Valid after the first answer.</summary>
-    public NodeId? Node => node?.Value.Id;
+    /// <summary>The node of this process; null if it uses the tables remotely.</summary>
+    public NodeId? Node => node?.Id;
 
     /// <summary>Sends a request, and checks that its answer is not older than any that had arrived before.</summary>
     /// <exception cref="OrleansException">The silo does not use the cluster any more.</exception>

@@ -8,7 +8,7 @@ namespace RxRaft.Orleans;
 /// <summary>Sends the requests of all providers. Each returns current data or throws, within the request timeout. Thread-safe.</summary>
 /// <param name="guard">Null in a client, which has no grains and may follow a new cluster.</param>
 internal sealed class TableClient(
-    IRaftClient<OrleansState, OrleansCommand, Answer<bool>> client, IOptions<RaftClusteringOptions> options, OrleansMetrics metrics,
+    IRaftClient<OrleansState> client, IOptions<RaftClusteringOptions> options, OrleansMetrics metrics,
     ILogger<TableClient> logger, SiloGuard? guard = null)
 {
     private static readonly TimeSpan StartBackoff = TimeSpan.FromMilliseconds(250), StartLogPeriod = TimeSpan.FromSeconds(5);
@@ -17,7 +17,7 @@ internal sealed class TableClient(
     /// <exception cref="OrleansException">There is no answer. The message says why.</exception>
     public Task<T> ReadAsync<TArgument, T>(
         RaftQuery<OrleansState, TArgument, Answer<T>> query, TArgument argument, CancellationToken cancellationToken) =>
-        SendAsync(query.Name, () => client.ReadAsync(query, argument, cancellationToken), answer => (answer.Value, "done"));
+        SendAsync(query.Name, () => client.ReadAsync(query.For(argument), cancellationToken), answer => (answer.Value, "done"));
 
     /// <summary>Applies a command at most once, and returns the new ETag; null if an ETag of the command was not the current one.</summary>
     /// <exception cref="OrleansException">The command was rejected, or its outcome is unknown.</exception>

@@ -33,7 +33,7 @@ internal static class Program
             ReplayCommand.Create(),
             ChangeCommands.CreateBootstrap(),
             CertsCommand.Create(),
-            DataCommands.CreateParts(), DataCommands.CreateRevoke(), SettingsCommands.Create(), DataCommands.CreateState(),
+            DataCommands.CreateTables(), DataCommands.CreateRevoke(), SettingsCommands.Create(), DataCommands.CreateState(),
             JobCommands.Create(),
             new Option<bool>(Output.JsonOption) { Description = "Print JSON instead of text.", Recursive = true },
             new HelpOption("--help", "-h"),

@@ -19,7 +19,7 @@ internal static class StatusText
             .. status.Members.Select(string[] (member) => [.. FormatMember(member, GetRole(member)), .. FormatNode(member.Node)]),
         ]),
         .. FormatClients(status.Clients),
-        .. DescribeParts(status),
+        .. DescribeStateMachines(status),
         .. ToSentence(status.StateDescription),
         .. ToSentence(status.UpgradeDescription),
         .. DescribePriorities(status),
@@ -49,14 +49,14 @@ internal static class StatusText
         : member.Node is null ? $"does not answer S{asked}"
         : member.Node.Problem ?? (member.Lag > MaxLag ? $"is {member.Lag} entries behind" : null);
 
-    private static IEnumerable<string> DescribeParts(ClusterStatus status) =>
+    private static IEnumerable<string> DescribeStateMachines(ClusterStatus status) =>
         from member in status.Members
-        from part in member.Node?.Parts ?? []
-        group (member.Id, Part: part) by part.Name into nodes
-        let level = nodes.Max(node => node.Part.FeatureLevel)
+        from machine in member.Node?.StateMachines ?? []
+        group (member.Id, Machine: machine) by machine.Name into nodes
+        let level = nodes.Max(node => node.Machine.FeatureLevel)
         let lacking = FormatNodes(status.Members.Select(member => member.Id).Except(nodes.Select(node => node.Id)))
-        let withOldSnapshot = FormatNodes(nodes.Where(node => node.Part.SnapshotFeatureLevel < level).Select(node => node.Id))
-        select $"Part {nodes.Key}: " + (
+        let withOldSnapshot = FormatNodes(nodes.Where(node => node.Machine.SnapshotFeatureLevel < level).Select(node => node.Id))
+        select $"State machine {nodes.Key}: " + (
             level > 0 ? $"feature level {level}" + (withOldSnapshot == "" ? "." : $", but not yet in the snapshot of {withOldSnapshot}.")
             : lacking != "" ? $"not active until it also runs at {lacking}."
             : "not used yet, so it can still be removed.");
@@ -95,7 +95,7 @@ internal static class StatusText
         .. clients.Select(string[] (client) =>
         [
             client.Application, client.ApplicationVersion.Split('+')[0], client.Version.Split('+')[0],
-            client.MaxFeatureLevel == 0 ? Missing : $"{client.Part} {client.MinFeatureLevel}..{client.MaxFeatureLevel}".Trim(),
+            client.MaxFeatureLevel == 0 ? Missing : $"{client.StateMachine} {client.MinFeatureLevel}..{client.MaxFeatureLevel}".Trim(),
             $"{client.Count}", client.Problem ?? Missing,
         ]),
     ]);

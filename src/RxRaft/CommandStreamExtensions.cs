@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Reactive.Linq;
 
 namespace RxRaft;
@@ -38,14 +39,11 @@ public static class CommandStreamExtensions
     /// expires while the stream is idle, the stream continues in a new one, unless the cluster was restored.
     /// </para>
     /// </remarks>
-    public static IObservable<TResult> ProposeInOrder<TState, TCommand, TResult>(
-        this IRaftClient<TState, TCommand, TResult> client, IObservable<TCommand> commands, int bufferSize = DefaultBufferSize)
+    public static IObservable<TResult> ProposeInOrder<TState, TResult>(
+        this IRaftClient<TState> client, IObservable<ICommand<TState, TResult>> commands, int bufferSize = DefaultBufferSize)
     {
         ArgumentNullException.ThrowIfNull(client);
-        ArgumentNullException.ThrowIfNull(commands);
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bufferSize);
-        return Observable.Create<TResult>(observer =>
-            CreateSubscription(client, observer, bufferSize, nameof(ProposeInOrder)).Start(client.ProposeInOrder, commands));
+        return Start<ICommand<TState, TResult>, TResult>(client, client.ProposeInOrder, commands, bufferSize);
     }
 
     /// <summary>
@@ -70,34 +68,58 @@ public static class CommandStreamExtensions
     /// A command for which the state machine throws is not counted: the next run begins with it. The count is part of snapshots and
     /// backups, and is kept until <c>ForgetStreamAsync</c>.
     /// </remarks>
-    public static IObservable<TResult> ProposeResumable<TState, TCommand, TResult>(
-        this IRaftClient<TState, TCommand, TResult> client, string name, Func<long, IObservable<TCommand>> getRemaining,
+    public static IObservable<TResult> ProposeResumable<TState, TResult>(
+        this IRaftClient<TState> client, string name, Func<long, IObservable<ICommand<TState, TResult>>> getRemaining,
         int bufferSize = DefaultBufferSize)
     {
         ArgumentNullException.ThrowIfNull(client);
+        return Resume<ICommand<TState, TResult>, TResult>(client, client.ProposeResumable, name, getRemaining, bufferSize);
+    }
+
+    /// <summary>Proposes commands with different types of results in their order, by the rules of the typed overload.</summary>
+    /// <inheritdoc cref="ProposeInOrder{TState, TResult}" path="/*[not(self::summary)]"/>
+    public static IObservable<object?> ProposeInOrder<TState>(
+        this IRaftClient<TState> client, IObservable<ICommand<TState>> commands, int bufferSize = DefaultBufferSize)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return Start<ICommand<TState>, object?>(client, client.ProposeInOrder, commands, bufferSize);
+    }
+
+    /// <summary>Proposes a named stream of commands with different types of results, by the rules of the typed overload.</summary>
+    /// <inheritdoc cref="ProposeResumable{TState, TResult}" path="/*[not(self::summary)]"/>
+    public static IObservable<object?> ProposeResumable<TState>(
+        this IRaftClient<TState> client, string name, Func<long, IObservable<ICommand<TState>>> getRemaining,
+        int bufferSize = DefaultBufferSize)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        return Resume<ICommand<TState>, object?>(client, client.ProposeResumable, name, getRemaining, bufferSize);
+    }
+
+    private static IObservable<TResult> Start<TCommand, TResult>(
+        object client, Func<IAsyncEnumerable<TCommand>, IAsyncEnumerable<TResult>> propose, IObservable<TCommand> commands, int bufferSize)
+    {
+        ArgumentNullException.ThrowIfNull(commands);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bufferSize);
+        return Observable.Create<TResult>(observer =>
+            CreateSubscription<TCommand, TResult>(client, observer, bufferSize, nameof(ProposeInOrder)).Start(propose, commands));
+    }
+
+    private static IObservable<TResult> Resume<TCommand, TResult>(
+        object client, Func<string, Func<long, IAsyncEnumerable<TCommand>>, IAsyncEnumerable<TResult>> resume, string name,
+        Func<long, IObservable<TCommand>> getRemaining, int bufferSize)
+    {
         CommandStreams<TCommand, TResult>.CheckName(name);
         ArgumentNullException.ThrowIfNull(getRemaining);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bufferSize);
-        return Observable.Create<TResult>(observer => CreateSubscription(client, observer, bufferSize, nameof(ProposeResumable)).Resume(
-            getBuffer => client.ProposeResumable(name, getBuffer),
-            count => getRemaining(count) ?? throw CommandStreams<TCommand, TResult>.CreateNullSource(name)));
+        return Observable.Create<TResult>(observer =>
+            CreateSubscription<TCommand, TResult>(client, observer, bufferSize, nameof(ProposeResumable)).Resume(
+                getBuffer => resume(name, getBuffer),
+                count => getRemaining(count) ?? throw CommandStreams<TCommand, TResult>.CreateNullSource(name)));
     }
 
-    /// <inheritdoc cref="ProposeInOrder{TState, TCommand, TResult}"/>
-    public static IObservable<TResult> ProposeInOrder<TState, TResult>(
-        this IRaftClient<TState> client, IObservable<ICommand<TState, TResult>> commands, int bufferSize = DefaultBufferSize) =>
-        ProposeInOrder<TState, ICommand<TState>, RaftResult>(client, commands, bufferSize).Select(result => result.Unwrap<TResult>());
-
-    /// <inheritdoc cref="ProposeResumable{TState, TCommand, TResult}"/>
-    public static IObservable<TResult> ProposeResumable<TState, TResult>(
-        this IRaftClient<TState> client, string name, Func<long, IObservable<ICommand<TState, TResult>>> getRemaining,
-        int bufferSize = DefaultBufferSize) =>
-        ProposeResumable<TState, ICommand<TState>, RaftResult>(client, name, getRemaining, bufferSize)
-            .Select(result => result.Unwrap<TResult>());
-
     /// <remarks>A class of the user, such as a decorator, may run in virtual time. So its sources are never blocked.</remarks>
-    private static StreamSubscription<TCommand, TResult> CreateSubscription<TState, TCommand, TResult>(
-        IRaftClient<TState, TCommand, TResult> client, IObserver<TResult> observer, int bufferSize, string stream) =>
+    private static StreamSubscription<TCommand, TResult> CreateSubscription<TCommand, TResult>(
+        object client, IObserver<TResult> observer, int bufferSize, string stream) =>
         client is IStreamContext context
             ? new(observer, bufferSize, () => context.CanBlock, failure => context.ReportFailure(stream, failure))
             : new(observer, bufferSize, () => false, failure => ObserverGuard.WriteToStandardError(stream, failure));

@@ -6,14 +6,18 @@ namespace RxRaft;
 
 /// <summary>Proposes commands to a replicated state machine, reads its state and observes it. Thread-safe.</summary>
 /// <typeparam name="TState">The state of the state machine.</typeparam>
-/// <typeparam name="TCommand">The commands that clients propose.</typeparam>
-/// <typeparam name="TResult">The results that clients get.</typeparam>
 /// <remarks>
-/// §6. A node and a <c>RaftClient</c> both implement it, so a service is written once. Inject it after <c>AddRaft</c> or
-/// <c>AddRaftClient</c>. Both serialize the arguments and results of queries. A node that calls <c>ServeClients</c> accepts only the
-/// queries and filters given there, also from its own process. For a remote client, each answer must fit into a frame, 4 MiB by default.
+/// <para>
+/// §6. It is the same at a node and at a remote client, so a service is written once. Inject it after <c>AddStateMachine</c>, or call
+/// <c>GetClient</c>. At a host's node, the first command or read starts the node, and observations and feeds wait for the start.
+/// </para>
+/// <para>
+/// The arguments and results of queries are always serialized. A node that serves clients accepts only the
+/// <see cref="RaftStateMachine.Queries"/>, also from its own process. For a remote client, each answer must fit into a frame, 4 MiB by
+/// default.
+/// </para>
 /// </remarks>
-public interface IRaftClient<TState, TCommand, TResult>
+public interface IRaftClient<TState>
 {
     /// <summary>Observes the latest state, with the rules of <see cref="Observe"/>. An equal state may be repeated.</summary>
     /// <remarks>It is always the same object, so its <c>WaitUntilCurrentAsync</c> waits for all its subscribers.</remarks>
@@ -31,24 +35,36 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// The command was applied, but its result cannot be serialized, does not fit into a frame, cannot be read by this client, or was not
     /// kept for a repeated request.
     /// </exception>
-    /// <exception cref="ArgumentException">The command cannot be serialized. Nothing was sent.</exception>
+    /// <exception cref="ArgumentException">The command cannot be serialized and read back. Nothing was sent.</exception>
     /// <exception cref="ObjectDisposedException">The node or client has stopped. The command may have been applied.</exception>
     /// <remarks>
+    /// <para>
     /// §6.3. If one call has returned a result before another begins, then its command is applied first. Calls that overlap are
     /// applied in any order, even if one thread makes them. For commands in a given order, use <c>client.ProposeInOrder(commands)</c>.
+    /// </para>
+    /// <para>
+    /// At a node, the command has then been applied there, and code after the <c>await</c> usually runs on a thread of the node. If that
+    /// code takes long, other threads take over the other work of that thread. At a remote client it runs on the thread pool, or in its
+    /// own context. In virtual time it runs at once, on the scheduler.
+    /// </para>
     /// </remarks>
-    Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default);
+    Task<TResult> ProposeAsync<TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken = default);
 
     /// <summary>Proposes a command that is applied once, even if another call or another process repeats it with the same key.</summary>
     /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
     /// <param name="idempotencyKey">
-    /// Not empty. Another call may repeat the request if it begins within half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/>
-    /// after the first one. A call that takes so long that the cluster may have forgotten the key ends with an unknown outcome.
+    /// Not empty. All clients share one set of keys, so add the user's name to a key from outside. Another call may repeat the request if
+    /// it begins within half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/> after the first one. A call that takes so long that
+    /// the cluster may have forgotten the key ends with an unknown outcome.
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
-    /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair.</exception>
-    /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)" path="/*[not(self::param)]"/>
-    Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default);
+    /// <returns>The result of the first command with this key. If that one has failed, its failure is thrown again.</returns>
+    /// <exception cref="ArgumentException">
+    /// The key is null or empty, contains half a surrogate pair, or was used for another type of command. Nothing was applied.
+    /// </exception>
+    /// <inheritdoc cref="ProposeAsync{TResult}(ICommand{TState, TResult}, CancellationToken)" path="/*[not(self::param)]"/>
+    Task<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default);
 
     /// <summary>Returns an observable that stands for one command. It is applied at most once, however often you subscribe.</summary>
     /// <param name="command">The command for the state machine. The first subscription proposes it.</param>
@@ -63,14 +79,14 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <c>RequestTimeout</c> has passed without a subscriber, or the cluster has dropped the session. If there is no answer by then, each
     /// later subscription fails with <see cref="RequestFailure.Unknown"/>. So limit the retries. Repeated errors come 250 ms apart.
     /// </remarks>
-    IObservable<TResult> Propose(TCommand command);
+    IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command);
 
     /// <summary>Returns an observable for a command that is applied once, even if another process repeats it with the same key.</summary>
     /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
-    /// <param name="idempotencyKey">See <see cref="ProposeAsync(TCommand, string, CancellationToken)"/>.</param>
+    /// <param name="idempotencyKey">The rules are those of <c>ProposeAsync</c>.</param>
     /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair.</exception>
-    /// <inheritdoc cref="Propose(TCommand)" path="/*[not(self::param)]"/>
-    IObservable<TResult> Propose(TCommand command, string idempotencyKey);
+    /// <inheritdoc cref="Propose{TResult}(ICommand{TState, TResult})" path="/*[not(self::param)]"/>
+    IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, string idempotencyKey);
 
     /// <summary>
     /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload,
@@ -89,7 +105,7 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// remote client) or 4 MiB ahead of the results, and only while the next result is awaited. A source that blocks its thread delays the
     /// results.
     /// </remarks>
-    IAsyncEnumerable<TResult> ProposeInOrder(IAsyncEnumerable<TCommand> commands);
+    IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands);
 
     /// <summary>
     /// Proposes the remaining commands of a named stream in their order, as <c>ProposeInOrder</c> does. Each command of the stream is
@@ -105,7 +121,31 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// an <see cref="OperationCanceledException"/> if it is cancelled.
     /// </returns>
     /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
-    IAsyncEnumerable<TResult> ProposeResumable(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining);
+    IAsyncEnumerable<TResult> ProposeResumable<TResult>(string name, Func<long, IAsyncEnumerable<ICommand<TState, TResult>>> getRemaining);
+
+    /// <summary>Proposes a command whose result type is unknown at compile time, like the generic overload.</summary>
+    /// <inheritdoc cref="ProposeAsync{TResult}(ICommand{TState, TResult}, CancellationToken)" path="/*[not(self::summary)]"/>
+    Task<object?> ProposeAsync(ICommand<TState> command, CancellationToken cancellationToken = default);
+
+    /// <summary>Proposes a command with a key, whose result type is unknown at compile time, like the generic overload.</summary>
+    /// <inheritdoc cref="ProposeAsync{TResult}(ICommand{TState, TResult}, string, CancellationToken)" path="/*[not(self::summary)]"/>
+    Task<object?> ProposeAsync(ICommand<TState> command, string idempotencyKey, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns an observable for a command whose result type is unknown at compile time, like the generic overload.</summary>
+    /// <inheritdoc cref="Propose{TResult}(ICommand{TState, TResult})" path="/*[not(self::summary)]"/>
+    IObservable<object?> Propose(ICommand<TState> command);
+
+    /// <summary>Returns an observable for a command with a key, whose type of result is not known here.</summary>
+    /// <inheritdoc cref="Propose{TResult}(ICommand{TState, TResult}, string)" path="/*[not(self::summary)]"/>
+    IObservable<object?> Propose(ICommand<TState> command, string idempotencyKey);
+
+    /// <summary>Proposes commands with different types of results in their order, by the rules of the typed overload.</summary>
+    /// <inheritdoc cref="ProposeInOrder{TResult}" path="/*[not(self::summary)]"/>
+    IAsyncEnumerable<object?> ProposeInOrder(IAsyncEnumerable<ICommand<TState>> commands);
+
+    /// <summary>Proposes a named stream of commands with different types of results, by the rules of the typed overload.</summary>
+    /// <inheritdoc cref="ProposeResumable{TResult}" path="/*[not(self::summary)]"/>
+    IAsyncEnumerable<object?> ProposeResumable(string name, Func<long, IAsyncEnumerable<ICommand<TState>>> getRemaining);
 
     /// <summary>Removes the name and the count of a stream, and ends its current run. A later run with this name begins at 0.</summary>
     /// <param name="name">The name of a stream that will never run again. It may be unknown.</param>
@@ -116,7 +156,7 @@ public interface IRaftClient<TState, TCommand, TResult>
     Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default);
 
     /// <summary>Runs queries linearizably: on one state, with all commands that completed before the call, in any process.</summary>
-    /// <param name="view">A query without an argument, or any other view. The nodes must offer its queries.</param>
+    /// <param name="view">A query without an argument, <c>query.For(argument)</c>, or any other view.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The read has timed out, or the query is unknown, failed or too large.</exception>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
@@ -144,6 +184,17 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
     Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default);
 
+    /// <summary>Reads the whole state of one node, also without a quorum. <b>That state may be arbitrarily old.</b></summary>
+    /// <returns>The index of the last entry in the state, and that state. A higher index means a newer state.</returns>
+    /// <exception cref="RaftRequestException">No node has answered in time, or the state is too large for a remote client.</exception>
+    /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
+    /// <remarks>
+    /// The state contains only committed commands. A node reads its own, with all commands that have completed there since its start.
+    /// After a restart, that is the last snapshot, until a leader confirms the later entries. A node that has applied nothing yet does not
+    /// answer, because its initial state would look like lost data.
+    /// </remarks>
+    Task<(LogIndex Index, TState State)> ReadStaleStateAsync(CancellationToken cancellationToken = default);
+
     /// <summary>Observes the latest result of queries: the current value, and then changes. Each value comes from one state.</summary>
     /// <returns>
     /// A cold observable. It fails with a <see cref="RaftRequestException"/> if the query is rejected or a value cannot be read. It
@@ -166,43 +217,45 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// With false, the feed fails instead of any reset but that first one, with <see cref="RejectionCause.ResetRequired"/>.
     /// </param>
     /// <returns>
-    /// A cold observable, which completes when the client is disposed. It fails with a <see cref="RaftRequestException"/> if a node rejects
+    /// A cold observable, which completes when its client stops. It fails with a <see cref="RaftRequestException"/> if a node rejects
     /// the client or the filter, or if a state or a command cannot be read. A result that cannot be sent or read is marked as missing.
     /// A new subscription fails with <see cref="RejectionCause.TooManySubscribers"/> if all connected nodes, or this process, lack room.
     /// It also fails, with the reason, when the node in this process halts.
     /// </returns>
-    IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true);
+    /// <remarks>
+    /// The position may come from any node; if the node that serves the feed is behind, the feed waits. Items arrive on threads of RxRaft,
+    /// one at a time, and under load in batches. In virtual time they arrive at the instant of their step. An observer may block, and skips
+    /// nothing until it is behind by <see cref="Limits.MaxFeedCommands"/> or <see cref="Limits.MaxFeedBytes"/>: it then gets a reset.
+    /// A remote subscription moves between the nodes, and waits while none can be reached. Its state may be larger than a frame.
+    /// </remarks>
+    IObservable<FeedItem<TState>> ObserveFeed(FeedPosition? after = null, bool allowReset = true);
 
-    /// <summary>Observes a part of the feed, which the node selects. Marks carry the position past the other commands.</summary>
-    /// <param name="filter">A filter that the nodes offer.</param>
-    /// <param name="argument">Its argument.</param>
+    /// <summary>Observes the feed through a filter, which runs at the node. Marks advance the position past skipped commands.</summary>
+    /// <param name="filter">A filter with its argument: <c>filter.For(argument)</c>.</param>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
     /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
-    /// <inheritdoc cref="ObserveChanges(FeedPosition?, bool)" path="/*[not(self::param)]"/>
-    IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges<TArgument>(
-        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
-        bool allowReset = true);
+    /// <inheritdoc cref="ObserveFeed(FeedPosition?, bool)" path="/*[not(self::param)]"/>
+    IObservable<FeedItem<TState>> ObserveFeed(FeedSelection<TState> filter, FeedPosition? after = null, bool allowReset = true);
 
     /// <summary>Reads the feed with <c>await foreach</c>, for a subscriber that awaits its own work.</summary>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
     /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
     /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
     /// <returns>
-    /// Each enumeration is a subscription like one of <see cref="ObserveChanges(FeedPosition?, bool)"/>, and ends as that does.
+    /// Each enumeration is a subscription like one of <see cref="ObserveFeed(FeedPosition?, bool)"/>, and ends as that does. It begins
+    /// with the first <c>MoveNextAsync</c>.
     /// </returns>
-    IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
+    IAsyncEnumerable<FeedItem<TState>> ReadFeedAsync(
         FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads a part of the feed, which the node selects, with <c>await foreach</c>.</summary>
-    /// <param name="filter">A filter that the nodes offer.</param>
-    /// <param name="argument">Its argument.</param>
+    /// <summary>Reads what a filter selects of the feed, with <c>await foreach</c>.</summary>
+    /// <param name="filter">A filter with its argument: <c>filter.For(argument)</c>.</param>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
     /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
     /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
-    /// <inheritdoc cref="ReadChangesAsync(FeedPosition?, bool, CancellationToken)" path="/*[not(self::param)]"/>
-    IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync<TArgument>(
-        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null, bool allowReset = true,
-        CancellationToken cancellationToken = default);
+    /// <inheritdoc cref="ReadFeedAsync(FeedPosition?, bool, CancellationToken)" path="/*[not(self::param)]"/>
+    IAsyncEnumerable<FeedItem<TState>> ReadFeedAsync(
+        FeedSelection<TState> filter, FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default);
 }

@@ -3,18 +3,18 @@ using System.Linq;
 
 namespace RxRaft;
 
-/// <summary>The state machines of one node, and what they share. Each has its own typed view of that node.</summary>
-internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<RaftNode>
+/// <summary>The state machines of one node, and what they share.</summary>
+internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisitor<StateMachineNode>
 {
     private readonly List<IEntryApplier> appliers = [];
-    private readonly Dictionary<string, RaftNode> parts = [];
+    private readonly Dictionary<string, StateMachineNode> byName = [];
     private readonly Dictionary<string, Func<KeyValuePair<string, QueryCounters>[]>> queryCounters = [];
     private readonly Dictionary<string, FeedConfirmations> feeds = [];
 
     public NodeRuntime Runtime => runtime;
 
-    /// <summary>The main state machine, if there is one, and the parts.</summary>
-    public required IReadOnlyList<RaftPart> All { get; init; }
+    /// <summary>The main state machine is the first, if there is one.</summary>
+    public IReadOnlyList<RaftStateMachine> All => runtime.Options.StateMachines;
 
     public StateMachineProgress Progress { get; } = new();
 
@@ -23,45 +23,46 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
     public StateMemory Memory { get; } =
         new(runtime.Options.Protocol.Limits.MaxStateBytes, runtime.Options.Time.MemoryBytes, runtime.Report);
 
-    /// <summary>Starts a node with the parts in its options, and with a main state machine if there is one.</summary>
+    /// <summary>Starts a node with the state machines in its options.</summary>
     /// <exception cref="ArgumentException">An option or a state machine is wrong.</exception>
-    public static NodeStateMachines Start(RaftNodeOptions options, RaftPart? main = null)
+    public static NodeStateMachines Start(RaftNodeOptions options)
     {
         if (options.IsDeterminismChecked && !HashOrderRewriter.IsSupported)
             (options.Host?.LogMissingCheck ?? Console.Error.WriteLine)(HashOrderRewriter.UnsupportedWarning);
 
-        PartValidation.ValidateList(options.Parts);
-        var all = main is null ? options.Parts : [main, .. options.Parts];
-
+        var all = DefinitionCheck.ToCheckedList(options.StateMachines);
         var outboxes = options.Host is { } host ? host.Outboxes : options.Time.RequiresOutboxHandlers ? [] : null;
-        foreach (var part in all) part.Accept(new PartValidation(options.Id, outboxes));
+        foreach (var machine in all) machine.Accept(new DefinitionCheck(options.Id, outboxes));
 
-        var machines = new NodeStateMachines(new(options, [.. all.Select(part => part.Support)])) { All = all };
-        foreach (var part in all) machines.parts.Add(part.Name, part.Accept(machines));
+        var machines = new NodeStateMachines(new(options with { StateMachines = all }, [.. all.Select(machine => machine.Support)]));
+        foreach (var machine in all) machines.byName.Add(machine.ProtocolName, machine.Accept(machines));
         machines.Run();
         return machines;
     }
 
-    public RaftNode? FindPart(string name) => parts.GetValueOrDefault(name);
+    public StateMachineNode? Find(string name) => byName.GetValueOrDefault(name);
+
+    public StateMachineNode<TState>? Find<TState>() => byName.Values.OfType<StateMachineNode<TState>>().FirstOrDefault();
+
+    /// <exception cref="InvalidOperationException">The node has no state machine with this state.</exception>
+    public StateMachineNode<TState> Get<TState>() =>
+        Find<TState>() ?? throw RaftStateMachine.CreateMissing($"{runtime.Options.Id}", typeof(TState), All);
 
     /// <summary>Returns the counters of all queries that have had observers. Thread-safe.</summary>
-    public IEnumerable<(string Part, string Query, QueryCounters Counters)> GetQueryCounters() =>
-        queryCounters.SelectMany(part => part.Value(), (part, query) => (part.Key, query.Key, query.Value));
+    public IEnumerable<(string MachineName, string Query, QueryCounters Counters)> GetQueryCounters() =>
+        queryCounters.SelectMany(machine => machine.Value(), (machine, query) => (machine.Key, query.Key, query.Value));
 
     /// <summary>Returns the number of subscribers of each state machine's feed. Thread-safe.</summary>
-    public IEnumerable<(string Part, int Subscribers)> CountFeedSubscribers() =>
+    public IEnumerable<(string MachineName, int Subscribers)> CountFeedSubscribers() =>
         feeds.Select(feed => (feed.Key, feed.Value.SubscriberCount));
 
-    RaftNode IPartVisitor<RaftNode>.Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
+    StateMachineNode IStateMachineVisitor<StateMachineNode>.Visit<TState>(RaftStateMachine<TState> stateMachine)
     {
-        var view = TypedCommands.AreUsedBy<TState, TCommand, TResult>()
-            ? (RaftNode<TState, TCommand, TResult>)(RaftNode)new RaftNode<TState>(this, part.Name, part.StateMachine.AsTyped())
-            : new(this, part.Name, part.StateMachine);
-        if (part.Name != PartLevel.Main) view.Queries.Offer(part.Queries);      // those of the main one come with ServeClients
-        appliers.Add(view.Applier);
-        queryCounters.Add(part.Name, view.LiveQueries.GetCounters);
-        feeds.Add(part.Name, view.Feed.Confirmations);
-        return view;
+        var node = new StateMachineNode<TState>(this, stateMachine);
+        appliers.Add(node.Applier);
+        queryCounters.Add(node.MachineName, node.LiveQueries.GetCounters);
+        feeds.Add(node.MachineName, node.Feed.Confirmations);
+        return node;
     }
 
     private void Run()

@@ -59,7 +59,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The state of {{ $labels.instance }} has reached three quarters of its limit"
-          description: rxraft status shows the size of each part. Remove data, or give the nodes more memory.
+          description: rxraft status shows the size of each state machine. Remove data, or give the nodes more memory.
 
       - alert: RaftStateFillsUp
         # The seconds that are left at the rate of the last hour. They are negative while the state shrinks.

@@ -20,10 +20,10 @@ toolImage:
   tag: ""
 imagePullSecrets: []
 
-# Who may do what. A client that is not listed may do nothing. The parts are workers (also for jobs), locks, settings and main.
+# Who may do what. A client that is not listed may do nothing. The state machines are workers (also for jobs), locks, settings and main.
 #   shop: { write: [workers, locks], read: [settings] }
 #   ada: { operator: true }
-#   billing: { write: [{ own: payroll }] }      for a part of your own image
+#   billing: { write: [{ own: payroll }] }      for a state machine of your own image
 clients: {}
 
 # The secrets raft-nodes, raft-client-chart and raft-client-NAME each have tls.crt, tls.key and ca.crt. Either you create them, or:

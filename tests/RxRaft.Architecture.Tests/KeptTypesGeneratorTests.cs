@@ -51,7 +51,7 @@ public sealed class KeptTypesGeneratorTests
         var source = CSharpSyntaxTree.ParseText($$"""
             using System; using System.Collections.Generic; using System.Collections.Immutable;
             using LanguageExt; using LanguageExt.ClassInstances; using RxRaft;
-            abstract class Machine : JsonStateMachine<State, int, string> { {{members}} }
+            abstract class Machine : RaftStateMachine<State> { {{members}} }
             {{declarations}}
             """, path: "Machine.cs");
         var original = CSharpCompilation.Create("Application", [source], References, new(OutputKind.DynamicallyLinkedLibrary));

@@ -43,8 +43,15 @@ public sealed class PublicApiTests
     [Fact]
     public void Stable_API_shows_nothing_of_LanguageExt() => Findings.None(
         from line in StableLines
-        where line.Contains("LanguageExt", StringComparison.Ordinal) && !line.Contains("TCommand", StringComparison.Ordinal)
+        where line.Contains("LanguageExt", StringComparison.Ordinal)
         select $"{line}: use a type of .NET");
+
+    /// <remarks>Only <c>ChangedBy</c> of a query names a type of command, and it is one of the application's.</remarks>
+    [Fact]
+    public void Stable_API_names_a_state_machine_by_its_state_alone() => Findings.None(
+        from line in StableLines
+        where line.Contains("TCommand", StringComparison.Ordinal) && !line.Contains(".ChangedBy<", StringComparison.Ordinal)
+        select $"{line}: use ICommand<TState>");
 
     /// <remarks>A new parameter would break each caller of the constructor, and each pattern with the record.</remarks>
     [Fact]
@@ -56,13 +63,10 @@ public sealed class PublicApiTests
             "MembershipChange.Add", "MembershipChange.AddLearner", "MembershipChange.Remove",
         ];
 
-        // These are about to be replaced.
-        string[] pending = ["JobRun", "OwnedPartition", "PartTable", "OperationOutcome<TResult>.Returned", "WorkloadDefinition<TState>"];
-
         Findings.None(
             from line in StableLines
-            where line.Contains(".Deconstruct(", StringComparison.Ordinal) && !line.Contains("TCommand", StringComparison.Ordinal)
-            where !complete.Concat(pending).Any(name => line.Contains($".{name}.Deconstruct(", StringComparison.Ordinal))
+            where line.Contains(".Deconstruct(", StringComparison.Ordinal)
+            where !complete.Any(name => line.Contains($".{name}.Deconstruct(", StringComparison.Ordinal))
             select $"{line}: declare properties with init");
     }
 
@@ -105,7 +109,7 @@ public sealed class PublicApiTests
     public void Chain_of_registrations_needs_one_using() => Findings.None(
         from type in OrdinaryTypes
         from method in type.GetMethods()
-        where method.ReturnType.IsAssignableTo(typeof(Hosting.RaftClusterBuilder)) && method.IsDefined(typeof(ExtensionAttribute))
+        where method.ReturnType.IsAssignableTo(typeof(Hosting.RaftBuilder)) && method.IsDefined(typeof(ExtensionAttribute))
         where type.Namespace != "Microsoft.Extensions.DependencyInjection"
         select $"{type}.{method.Name} is in another namespace than AddRaft");
 

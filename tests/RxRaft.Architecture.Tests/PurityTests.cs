@@ -22,12 +22,9 @@ public sealed class PurityTests
     /// The exceptions: the state machine applies thousands of entries in a row, and changes these objects in place. The last three
     /// only write and read snapshots.
     /// </summary>
-    private static readonly Type[] Accumulators =
-    [
-        typeof(ReplicatedStateBuilder<,>),
-        .. new[] { "ActiveSession`1", "KeyTable`1", "IndexedKeyQueue`1", "StoredOutcomeFormat`1", "CountingWriter" }
-            .Select(name => Core.GetType($"RxRaft.Protocol.{name}", throwOnError: true)!),
-    ];
+    private static readonly Type[] Accumulators = System.Array.ConvertAll(
+        ["ReplicatedStateBuilder`2", "ActiveSession`1", "KeyTable`1", "IndexedKeyQueue`1", "StoredOutcomeFormat`1", "CountingWriter"],
+        name => Core.GetType($"RxRaft.Protocol.{name}", throwOnError: true)!);
 
     private static readonly Type[] AllowedTypes = [typeof(System.Threading.Tasks.Task<>), typeof(BrotliEncoder), typeof(BrotliDecoder)];
 

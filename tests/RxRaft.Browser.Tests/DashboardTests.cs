@@ -19,8 +19,8 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
     {
         var addresses = FreePorts.GetEndPoints(1, 2, 3);
         foreach (var id in addresses.Keys) await (apps[id] = CreateNode(id, addresses)).StartAsync();
-        var node = apps[new(1)].Services.GetRequiredService<RaftNode<StringMap, KeyValueCommand, Option<string>>>();
-        await node.ProposeAsync(new KeyValueCommand.Put("x", "1"));
+        var node = apps[new(1)].Services.GetRequiredService<IRaftNode>();
+        await node.GetClient<StringMap>().ProposeAsync(new KeyValueCommand.Put("x", "1"));
         var leader = node.Status.Leader!.Value;
         await Page.GotoAsync(apps.First(app => app.Key != leader).Value.Urls.Single() + "/raft/dashboard");
         await Expect(Page.Locator("#headline")).ToContainTextAsync($"{leader} leads");
@@ -74,11 +74,11 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
             .. addresses.Select(peer => $"Raft:Peers:{peer.Key.Value}={peer.Value}"),
         ]);
         builder.Logging.ClearProviders();
-        var raft = builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), KeyValueStateMachine.Instance);
+        var raft = builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(KeyValueStateMachine.Instance);
         add?.Invoke(raft);
         builder.Services.AddAuthorizationBuilder().AddPolicy("all", policy => policy.RequireAssertion(_ => true));
         var app = builder.Build();
-        app.MapRaftDashboard(new() { PartsPolicy = "all" });
+        app.MapRaftDashboard(new() { DataPolicy = "all" });
         return app;
     }
 

@@ -92,7 +92,7 @@ public sealed class AlertMetricsTests : JobScenario
         {
             using var listener = new MetricCollector<long>(GetMeters(node), RaftMetrics.MeterName, "rxraft.reads");
             _ = Cluster.Invoke(node, services =>
-                services.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>().ReadStateAsync());
+                services.GetRequiredService<IRaftClient<WorkerTable>>().ReadStateAsync());
             Fleet.Advance(15);
         }
     }
@@ -117,7 +117,7 @@ public sealed class AlertMetricsTests : JobScenario
     {
         var node = Fleet.Follower;
         var subscription = Cluster.Invoke(node, services =>
-            services.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>().ObserveChanges().Subscribe());
+            services.GetRequiredService<IRaftClient<WorkerTable>>().ObserveFeed().Subscribe());
         Fleet.Advance(1);
         Assert.Equal(1, Scrape(node, "rxraft.feed.subscriber.count").Sum());
 

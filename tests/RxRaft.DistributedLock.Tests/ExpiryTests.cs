@@ -15,17 +15,18 @@ public sealed class ExpiryTests
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
         var leader = cluster.Leader!.Value;
-        var follower = cluster[cluster.Nodes.First(node => node != leader)].GetPart(LockStateMachine.Part);
+        var follower = cluster[cluster.Nodes.First(node => node != leader)].Machines.Get<LockTable>();
 
         var open = new LeaseCommand.Open(new(Guid.Empty, 1), TimeSpan.FromSeconds(10), "test", SeenToken: 0);
-        cluster.Await(follower.ProposeAsync(new LockCommand.ForLeases(open)));
-        _ = follower.ProposeAsync(new LockCommand.Acquire(new(Guid.Empty, 2), new("report", LockMode.Exclusive), Lease: 1, Waits: false));
+        cluster.Await(follower.Client.ProposeAsync(new LockCommand.ForLeases(open)));
+        _ = follower.Client.ProposeAsync(
+            new LockCommand.Acquire(new(Guid.Empty, 2), new("report", LockMode.Exclusive), Lease: 1, Waits: false));
         cluster.RunFor(TimeSpan.FromSeconds(3));
         cluster.KillProcess(leader);
 
         cluster.RunFor(TimeSpan.FromSeconds(6.5));
-        Assert.Single(follower.ReadStale().State.Requests);
+        Assert.Single(follower.LatestState.State.Requests);
         cluster.RunFor(TimeSpan.FromSeconds(3));
-        Assert.Empty(follower.ReadStale().State.Requests);
+        Assert.Empty(follower.LatestState.State.Requests);
     }
 }

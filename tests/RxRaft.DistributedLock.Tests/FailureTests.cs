@@ -174,7 +174,7 @@ public sealed class FailureTests
 
         var handle = group.Await(group.AddProcess().Acquire());
 
-        Assert.Equal(group.LeaderNode.Status.Term.Value * 1_000 + 1, (ulong)handle.FencingToken);
+        Assert.Equal(group.Cluster[group.Leader].Status.Term.Value * 1_000 + 1, (ulong)handle.FencingToken);
     }
 
     [Fact]
@@ -271,7 +271,7 @@ public sealed class FailureTests
         var revoke = new LeaseCommand.Revoke(group.Latest.State.Requests.Values.Single(one => one.Token == revoked.FencingToken).Key);
         var next = group.AddProcess().Acquire("a");
 
-        _ = group.LeaderNode.ProposeAsync(new LockCommand.ForLeases(revoke));
+        _ = group.Cluster.GetClient<LockTable>(group.Leader).ProposeAsync(new LockCommand.ForLeases(revoke));
 
         Assert.True(group.Cluster.TryRunUntil(_ => revoked.HandleLostToken.IsCancellationRequested, Seconds(0.6)));
         Assert.False(group.Cluster.TryRunUntil(_ => next.IsCompleted, Seconds(8.9)));

@@ -16,9 +16,9 @@ public sealed class OverloadTests : IDisposable
     public OverloadTests()
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1)
-            .WithServices((_, services) => services.AddRaft(_ => { }, new Counter()).ServeClients().AddLocks());
+            .WithServices((_, services) => services.AddRaft(_ => { }).AddStateMachine(new Counter()).ServeClients().AddLocks());
         cluster = new SimulatedCluster(options, new TestScheduler()).Start();
-        client = cluster.AddClient("w1", services => services.AddRaftClient(_ => { }, new Counter()).AddLocks());
+        client = cluster.AddClient("w1", services => services.AddRaftClient(_ => { }).AddStateMachine(new Counter()).AddLocks());
         cluster.RunFor(Seconds(3));
         leader = cluster.Leader!.Value;
         follower = cluster.Nodes[0] == leader ? cluster.Nodes[1] : cluster.Nodes[0];
@@ -84,11 +84,11 @@ public sealed class OverloadTests : IDisposable
     {
         foreach (var node in cluster.Nodes) cluster.SlowDownStateMachine(node, TimeSpan.FromMilliseconds(10));
         for (var i = 0; i < 2_000; i++)
-            _ = Invoke(place, services => services.GetRequiredService<IRaftClient<int, int, int>>().ProposeAsync(1));
+            _ = Invoke(place, services => services.GetPlainClient<int, int, int>().ProposeAsync(1));
         cluster.RunFor(Seconds(0.5));
     }
 
-    private sealed class Counter : JsonStateMachine<int, int, int>
+    private sealed class Counter : PlainStateMachine<int, int, int>
     {
         public override int InitialState => 0;
 

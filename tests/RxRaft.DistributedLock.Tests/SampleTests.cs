@@ -35,7 +35,7 @@ public sealed class SampleTests : IDisposable
 
             http.DefaultRequestHeaders.Host = "foreign.example";
             Assert.Equal(HttpStatusCode.BadRequest, (await http.PutAsync("processes/A/kill", null)).StatusCode);
-            Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"http://127.0.0.1:{port + 1}/raft/parts")).StatusCode);
+            Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"http://127.0.0.1:{port + 1}/raft/tables")).StatusCode);
         }
         finally
         {

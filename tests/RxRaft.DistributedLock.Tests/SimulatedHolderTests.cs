@@ -126,7 +126,7 @@ public sealed class SimulatedHolderTests
             cluster.PowerOff(holder);
             cluster.Restart(holder);
             var next = cluster.Await(cluster.Invoke(holder, AcquireAsync), 2 * Expiry);
-            var table = cluster[cluster.Leader!.Value].GetPart(LockStateMachine.Part).ReadStale().State;
+            var table = cluster[cluster.Leader!.Value].Machines.Get<LockTable>().LatestState.State;
             return [.. lines, $"{first.FencingToken} {next.FencingToken} {table.Requests.Keys.Single()}"];
         }
     }
@@ -227,7 +227,7 @@ public sealed class SimulatedHolderTests
         var first = cluster.Await(cluster.Invoke(cluster.AddClient("w1", Register), AcquireAsync));
         var next = cluster.Invoke(cluster.AddClient("w2", Register), AcquireAsync);
         cluster.RunFor(Seconds(5));
-        var row = cluster.Await(Operate(operations => operations.DescribePartsAsync(maxRows: 1, default)))[0].Rows[0];
+        var row = cluster.Await(Operate(operations => operations.GetTablesAsync(maxRows: 1, default)))[0].Rows[0];
         Assert.Equal(["w1", "00:00:05"], [row[4], row[5]]);
         Assert.True(LeaseId.TryParse(row[6], out var lease));
 

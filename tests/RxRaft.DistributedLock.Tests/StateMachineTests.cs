@@ -2,6 +2,8 @@ using System.Buffers;
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
+using System.Text.Json;
+using ForLeases = RxRaft.ICommand<RxRaft.DistributedLock.LockTable, RxRaft.Coordination.LeaseResult>;
 
 namespace RxRaft.DistributedLock;
 
@@ -9,7 +11,7 @@ public sealed class StateMachineTests
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(1);
     private static readonly LockStateMachine Machine = LockStateMachine.Instance;
-    private static readonly LockCommand Expire = Machine.Wrap(new LeaseCommand.Expire());
+    private static readonly ForLeases Expire = Machine.Wrap(new LeaseCommand.Expire());
     private static readonly LeaseId Lease = new(Guid.Empty, -1);
     private static readonly LockTable Opened = Apply(LockTable.Empty, Open(Lease));
 
@@ -21,9 +23,9 @@ public sealed class StateMachineTests
     public void Results_are_linearizable_in_a_swarm(int seed)
     {
         var machine = new CountedTime();
-        var workload = new WorkloadDefinition<LockTable, LockCommand, LockResult>(machine, Generate) { Model = new GuidedModel(machine) };
+        var workload = new Workload<LockTable>(machine, Generate) { Model = new GuidedModel(machine) };
 
-        Assert.Null(new WorkloadSwarm<LockTable, LockCommand, LockResult>(workload).Run((ulong)seed).Failure);
+        Assert.Null(new WorkloadSwarm<LockTable>(workload).Run((ulong)seed).Failure);
     }
 
     [Fact]
@@ -52,7 +54,7 @@ public sealed class StateMachineTests
         var waiting = Copy(Machine.StateSerializer, Apply(restored, Open(Lease), Acquire(2, "b")));
         var (table, _) = Machine.Apply(waiting, Expire, new() { ElapsedTime = 100 * Expiry });      // it serves only now
 
-        Assert.True(Machine.GetNextTimer(restored).IsSome);
+        Assert.True(Machine.GetNextTimer(restored).HasValue);
         Assert.Empty(Machine.Apply(table, Expire, new() { ElapsedTime = (99.99 + pause) * Expiry }).State.GetGrants(Guid.Empty));
         Assert.Single(Machine.Apply(table, Expire, new() { ElapsedTime = (100 + pause) * Expiry }).State.GetGrants(Guid.Empty));
     }
@@ -62,7 +64,7 @@ public sealed class StateMachineTests
     {
         var table = Apply(Opened, Acquire(1, "a"), Acquire(2, "a"));
 
-        var holders = Assert.Single(LockStateMachine.Part.Describe(table, default(DateTimeOffset).AddSeconds(75)));
+        var holders = Assert.Single(LockStateMachine.Instance.Describe(table, default(DateTimeOffset).AddSeconds(75)));
 
         Assert.Equal(["a", "Exclusive", "1", "1", "web-1/Shop/7", "00:01:15", $"{Guid.Empty}/1"], Assert.Single(holders.Rows));
     }
@@ -79,14 +81,14 @@ public sealed class StateMachineTests
             var expected = model.Apply(table, command);
             (table, var result) = machine.Apply(random.NextBool(0.05) ? Copy(Machine.StateSerializer, table) : table, command, default);
 
-            Assert.Equal(expected.Result, result);
+            Assert.Equal(expected.Result, result.Value);
             Assert.Equal((command, result), (Copy(Machine.CommandSerializer, command), Copy(Machine.ResultSerializer, result)));
             Assert.Equal(expected.State, table, SimulatedLocks.TableComparer);
             Assert.Equal(
                 table.Requests.Values.Where(request => request is { HasWaited: true, Token: > 0 } && request.Key.Holder == GetClient(1))
                     .Select(request => new Grant(request.Key.Number, request.Token)),
                 table.GetGrants(GetClient(1)));
-            kinds.Add(result.GetType().Name);
+            kinds.Add(result.Value!.GetType().Name);
         }
 
         Assert.Equal(7, kinds.Count);
@@ -175,7 +177,7 @@ public sealed class StateMachineTests
         Assert.IsType<LockResult.Rejected>(Machine.Apply(table, Acquire(9, new('x', 257)), default).Result);
         (table, _) = small.Apply(table, Expire, new() { ElapsedTime = Expiry });
         Assert.Equal((0, 0, 0, 0), (table.Requests.Count, table.Queues.Count, table.Leases.Claims.Count, table.Leases.Entries.Count));
-        Assert.True(small.GetNextTimer(table).IsNone);
+        Assert.Null(small.GetNextTimer(table));
     }
 
     [Fact]
@@ -213,7 +215,7 @@ public sealed class StateMachineTests
         var (after, _) = Machine.Apply(renewed, Expire, new() { ElapsedTime = renewed.Leases.NextCheck });
 
         Assert.Single(after.Requests);
-        Assert.True(Machine.GetNextTimer(after).IsNone);
+        Assert.Null(Machine.GetNextTimer(after));
     }
 
     [Fact]
@@ -229,7 +231,7 @@ public sealed class StateMachineTests
 
     [Fact]
     public void Command_keeps_the_token_that_its_sender_has_seen() =>
-        Assert.Equal(7, Copy<LockCommand>(Machine.CommandSerializer, Acquire(1, "a") with { SeenToken = 7 }).SeenToken);
+        Assert.Equal(7, ((LockCommand)Copy(Machine.CommandSerializer, Acquire(1, "a") with { SeenToken = 7 })).SeenToken);
 
     [Fact]
     public void Release_grants_nothing_during_the_pause_after_a_restore()
@@ -243,24 +245,24 @@ public sealed class StateMachineTests
 
     [Fact]
     public void Command_of_an_unknown_kind_is_not_read() =>
-        Assert.Throws<FormatException>(() => Machine.CommandSerializer.Deserialize(new byte[] { 7 << 3, 1 }));
+        Assert.Throws<JsonException>(() => Machine.CommandSerializer.Deserialize("{\"steal\":}"u8.ToArray()));
 
-    private static LockTable Apply(LockTable table, params LockCommand[] commands) =>
+    private static LockTable Apply(LockTable table, params ICommand<LockTable>[] commands) =>
         commands.Aggregate(table, (current, command) => Machine.Apply(current, command, default).State);
 
-    private static bool IsRefused(LockTable table, LockCommand renew, ApplyContext context = default) =>
-        Machine.Unwrap(Machine.Apply(table, renew, context).Result).Refusal is not null;
+    private static bool IsRefused(LockTable table, ForLeases renew, ApplyContext context = default) =>
+        Machine.Apply(table, renew, context).Result.Refusal is not null;
 
-    private static LockCommand Open(LeaseId lease, TimeSpan? lifetime = null) =>
+    private static ForLeases Open(LeaseId lease, TimeSpan? lifetime = null) =>
         Machine.Wrap(new LeaseCommand.Open(lease, lifetime ?? Expiry, "web-1/Shop/7", SeenToken: 0));
 
-    private static LockCommand[] OpenSilent(long lease, TimeSpan lifetime) =>
+    private static ForLeases[] OpenSilent(long lease, TimeSpan lifetime) =>
         [Open(new(Guid.Empty, lease), lifetime), SetDeadline(new(Guid.Empty, lease), lifetime)];
 
-    private static LockCommand SetDeadline(LeaseId lease, TimeSpan remaining) =>
+    private static ForLeases SetDeadline(LeaseId lease, TimeSpan remaining) =>
         Machine.Wrap(new LeaseCommand.SetDeadlines(Prelude.Array(new SilentLease(lease, Version: 0, remaining))));
 
-    private static LockCommand Renew(LeaseId lease, long seenToken) =>
+    private static ForLeases Renew(LeaseId lease, long seenToken) =>
         Machine.Wrap(new LeaseCommand.Renew(lease, KnownToken: 0, Released: default, seenToken));
 
     private static Guid GetClient(int number) => new(number % 3, 0, 0, new byte[8]);
@@ -275,7 +277,7 @@ public sealed class StateMachineTests
         return serializer.Deserialize(bytes.WrittenMemory);
     }
 
-    private static LockCommand Generate(SeededRandom random, int number, LockTable table)
+    private static ICommand<LockTable> Generate(SeededRandom random, int number, LockTable table)
     {
         var known = table.Requests.IsEmpty || random.NextBool(0.1)
             ? new(GetClient(number + 2), number + 2)
@@ -301,33 +303,30 @@ public sealed class StateMachineTests
     /// <summary>A sequential model cannot know the clock and the term of a command. So here, time passes with the counter.</summary>
     private static TimeSpan GetTime(LockTable table) => TimeSpan.FromMilliseconds(100 * table.Leases.LastToken);
 
-    private sealed class CountedTime : IStateMachine<LockTable, LockCommand, LockResult>
+    private sealed class CountedTime() : RaftStateMachine<LockTable>(LockJson.WithLeases)
     {
-        private readonly System.Collections.Generic.HashSet<(int StateHash, LockCommand Command)> applied = [];
+        private readonly System.Collections.Generic.HashSet<(int StateHash, ICommand<LockTable> Command)> applied = [];
 
-        public LockTable InitialState => Machine.InitialState;
+        public override LockTable InitialState => Machine.InitialState;
 
-        public ISerializer<LockTable> StateSerializer => Machine.StateSerializer;
+        public override object GetComparedValue(LockTable state) => Machine.GetComparedValue(state);
 
-        public ISerializer<LockCommand> CommandSerializer => Machine.CommandSerializer;
-
-        public ISerializer<LockResult> ResultSerializer => Machine.ResultSerializer;
-
-        public object GetComparedValue(LockTable state) => Machine.GetComparedValue(state);
-
-        public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
+        public override (LockTable State, TResult Result) Apply<TResult>(
+            LockTable state, ICommand<LockTable, TResult> command, ApplyContext context)
         {
             applied.Add((SimulatedLocks.TableComparer.GetHashCode(state), command));
             return Machine.Apply(state, command, new() { FeatureLevel = context.FeatureLevel, ElapsedTime = GetTime(state) });
         }
 
-        public bool HasApplied(LockTable state, LockCommand command) =>
+        protected override ISerializer<T>? CreateSerializer<T>() => ((ISerializerSource)Machine).CreateSerializer<T>();
+
+        public bool HasApplied(LockTable state, ICommand<LockTable> command) =>
             applied.Contains((SimulatedLocks.TableComparer.GetHashCode(state), command));
     }
 
     /// <summary>The list model, but only with steps that a node has taken. That can make the check fail, and never makes it pass.</summary>
     /// <remarks>All locks share the counter, so the search cannot be split by name, and would take minutes without this help.</remarks>
-    private sealed class GuidedModel(CountedTime machine) : ISequentialModel<LockTable, LockCommand, LockResult>
+    private sealed class GuidedModel(CountedTime machine) : IWorkloadModel<LockTable>
     {
         private readonly ListModel model = new();
 
@@ -335,27 +334,27 @@ public sealed class StateMachineTests
 
         public IEqualityComparer<LockTable> StateComparer => model.StateComparer;
 
-        public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command) =>
+        public (LockTable State, object? Result) Apply(LockTable state, ICommand<LockTable> command) =>
             machine.HasApplied(state, command) ? model.Apply(state, command) : (state, new LockResult.Rejected("no client gets this"));
     }
 
     /// <summary>The rules on a plain list, without indexes: a request holds its lock if it is compatible with all earlier ones.</summary>
-    private sealed class ListModel : ISequentialModel<LockTable, LockCommand, LockResult>
+    private sealed class ListModel : IWorkloadModel<LockTable>
     {
         public LockTable InitialState => LockTable.Empty;
 
         public IEqualityComparer<LockTable> StateComparer => SimulatedLocks.TableComparer;
 
-        public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command)
+        public (LockTable State, object? Result) Apply(LockTable state, ICommand<LockTable> command)
         {
             var (all, counter, now) = (state.Requests.Values.ToList(), state.Leases.LastToken, GetTime(state));
             var leases = state.Leases.Entries.ToDictionary();
             var owners = state.Leases.Claims.ToDictionary(claim => claim.Key, claim => claim.Key with { Number = claim.Value.Lease });
-            var result = command switch
+            object result = command switch
             {
                 LockCommand.Acquire acquire => Acquire(acquire),
                 LockCommand.Release(var key) => Release(key),
-                _ => new LockResult.OfLeases(((LockCommand.ForLeases)command).Command switch
+                _ => ((LockCommand.ForLeases)command).Command switch
                 {
                     LeaseCommand.Open open => Open(open),
                     LeaseCommand.Renew renew => Renew(renew),
@@ -363,7 +362,7 @@ public sealed class StateMachineTests
                     LeaseCommand.Close(var lease) => End([lease]),
                     LeaseCommand.SetDeadlines(var silent) => SetDeadline(silent[0]),
                     _ => End([.. leases.Keys.Where(id => leases[id].Deadline <= now).OrderBy(id => (leases[id].Deadline, id))]),
-                }),
+                },
             };
             var table = new LeaseTable
             {

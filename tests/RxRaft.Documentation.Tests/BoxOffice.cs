@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using LanguageExt;
 using RxRaft;
 
 namespace Examples;
@@ -34,11 +33,11 @@ public sealed record ExpireHold(string Seat) : ICommand<Holds, bool>
             : (holds, false);
 }
 
-public sealed class BoxOffice : JsonStateMachine<Holds>
+public sealed class BoxOffice : RaftStateMachine<Holds>
 {
     public override Holds InitialState => new(ImmutableDictionary<string, Hold>.Empty, []);
 
-    public override Option<Timer<ICommand<Holds>>> GetNextTimer(Holds holds) =>
-        holds.ByDeadline.Min is { } first ? At(first.Until, new ExpireHold(first.Seat)) : Prelude.None;
+    public override RaftTimer<Holds>? GetNextTimer(Holds holds) =>
+        holds.ByDeadline.Min is { } first ? At(first.Until, new ExpireHold(first.Seat)) : null;
 }
 // end-snippet

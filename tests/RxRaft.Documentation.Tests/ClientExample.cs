@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft;
@@ -18,14 +17,8 @@ public sealed class ClientExample
         builder.Configuration["Raft:AllowInMemoryStorage"] = "true";
         builder.Configuration["Raft:MinElectionTimeout"] = "00:00:00.1";
 
-        // begin-snippet: clients-example
-        var balanceOf = new RaftQuery<ImmutableDictionary<string, long>, string, long>(
-            "balance", (accounts, name) => accounts.GetValueOrDefault(name));
-        var count = new RaftQuery<ImmutableDictionary<string, long>, int>("count", accounts => accounts.Count);     // without an argument
-        // end-snippet
-
         // begin-snippet: clients-example-2
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank()).ServeClients(balanceOf, count);
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Bank()).ServeClients();
         // end-snippet
 
         using var host = builder.Build();
@@ -33,11 +26,12 @@ public sealed class ClientExample
 
         // begin-snippet: clients-example-4
         await using var client = RaftClient.Connect(new() { Cluster = "bank", Addresses = addresses }, new Bank());
+        var bank = client.GetClient<Balances>();
 
-        long balance = await client.ProposeAsync(new Deposit("ada", 100));      // applied exactly once
-        long current = await client.ReadAsync(balanceOf, "ada");                // linearizable
-        var stale    = await client.ReadStaleAsync(balanceOf, "ada");           // needs no quorum; may be old
-        using var changes = client.Observe(balanceOf, "ada").Subscribe(balance => Console.WriteLine(balance));
+        long balance = await bank.ProposeAsync(new Deposit("ada", 100));        // applied exactly once
+        long current = await bank.ReadAsync(Bank.Balance.For("ada"));           // linearizable
+        var stale    = await bank.ReadStaleAsync(Bank.Balance.For("ada"));      // needs no quorum; may be old
+        using var changes = bank.Observe(Bank.Balance.For("ada")).Subscribe(balance => Console.WriteLine(balance));
         // end-snippet
 
         Assert.Equal((100, 100, 100), (balance, current, stale.Result));
@@ -45,11 +39,11 @@ public sealed class ClientExample
         builder = Host.CreateEmptyApplicationBuilder(new() { Args = ["Raft:Cluster=bank", $"Raft:Addresses:0={addresses[0]}"] });
 
         // begin-snippet: clients-example-3
-        builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"), new Bank());
+        builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft")).AddStateMachine(new Bank());
         // end-snippet
 
         using var other = builder.Build();
-        var bank = other.Services.GetRequiredService<IRaftClient<ImmutableDictionary<string, long>, Deposit, long>>();
-        Assert.Equal(1, await bank.ReadAsync(count));
+        var injected = other.Services.GetRequiredService<IRaftClient<Balances>>();
+        Assert.Equal(100, await injected.ReadAsync(Bank.Total));
     }
 }

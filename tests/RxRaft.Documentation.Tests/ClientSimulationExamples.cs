@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -19,10 +18,10 @@ public sealed class ClientSimulationExamples
     {
         var receipts = new List<long>();
         var options  = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithServices((node, services) =>
-            services.AddRaft(section, new Bank()).ServeClients());
+            services.AddRaft(section).AddStateMachine(new Bank()).ServeClients());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         var worker = cluster.AddClient("w1", services =>
-            services.AddSingleton(receipts).AddHostedService<Saver>().AddRaftClient(section, new Bank()));
+            services.AddSingleton(receipts).AddHostedService<Saver>().AddRaftClient(section).AddStateMachine(new Bank()));
 
         cluster.RunFor(TimeSpan.FromSeconds(15));
         cluster.Isolate(worker);
@@ -34,8 +33,7 @@ public sealed class ClientSimulationExamples
         Assert.Equal([100, 200], receipts);
     }
 
-    private sealed class Saver(IRaftClient<ImmutableDictionary<string, long>, Deposit, long> bank, TimeProvider time, List<long> receipts)
-        : BackgroundService
+    private sealed class Saver(IRaftClient<Balances> bank, TimeProvider time, List<long> receipts) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {

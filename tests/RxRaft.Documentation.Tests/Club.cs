@@ -25,7 +25,7 @@ public sealed record MarkSent(string Key) : ICommand<Members, bool>
     public (Members, bool) Apply(Members club, ApplyContext context) => (club with { Unsent = club.Unsent.Remove(Key) }, true);
 }
 
-public sealed class Club : JsonStateMachine<Members>
+public sealed class Club : RaftStateMachine<Members>
 {
     public override Members InitialState => new(0, new Outbox<Mail>("mail"));
 }

@@ -16,12 +16,13 @@ public sealed class CommandStreamExample
             Transport = new InMemoryNetwork(cluster).Connect(id),
             Storage = new InMemoryStorage(),
         }, new Bank());
+        var bank = node.GetClient<Balances>();
         var deposits = Observable.Range(1, 3).Select(amount => new Deposit("ada", amount));
 
         // begin-snippet: ordering-example
         try
         {
-            await node.ProposeInOrder(deposits).ForEachAsync(balance => Console.WriteLine(balance));     // one result each, in order
+            await bank.ProposeInOrder(deposits).ForEachAsync(balance => Console.WriteLine(balance));     // one result each, in order
         }
         catch (CommandStreamException failure)
         {
@@ -29,6 +30,6 @@ public sealed class CommandStreamExample
         }
         // end-snippet
 
-        Assert.Equal(6, await node.ReadAsync(accounts => accounts["ada"]));
+        Assert.Equal(6, await bank.ReadAsync(Bank.Total));
     }
 }

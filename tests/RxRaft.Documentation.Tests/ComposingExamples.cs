@@ -21,7 +21,7 @@ public sealed record Transfer(string From, string To, int Amount) : ICommand<Acc
     }
 }
 
-public sealed class Ledger : JsonStateMachine<Accounts>
+public sealed class Ledger : RaftStateMachine<Accounts>
 {
     public static readonly RaftQuery<Accounts, string, int> Balance = new("balance", (accounts, name) => accounts.Balances[name]);
 
@@ -39,7 +39,7 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
     public ComposingExamples()
     {
         cluster = new(SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Ledger()), scheduler);
-        ledger = cluster.Start().GetNode<Accounts>(cluster.Nodes[0]);
+        ledger = cluster.Start().GetClient<Accounts>(cluster.Nodes[0]);
     }
 
     public void Dispose() => cluster.Dispose();
@@ -86,7 +86,8 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         // begin-snippet: composing-combinelatest-mixes-states
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
-        var total = ledger.Observe(Ledger.Balance, "ada").CombineLatest(ledger.Observe(Ledger.Balance, "bob"), (ada, bob) => ada + bob);
+        var total = ledger.Observe(Ledger.Balance.For("ada"))
+            .CombineLatest(ledger.Observe(Ledger.Balance.For("bob")), (ada, bob) => ada + bob);
 
         Run(total).AssertEqual(OnNext(1, 100), OnNext(3, 70), OnNext(3, 100));      // no state has ever had 70
         // end-snippet
@@ -102,7 +103,7 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         var balance = ledger.Propose(new Transfer("ada", "bob", 30))
             .Timeout(TimeSpan.FromSeconds(1), scheduler)
             .Retry(10)
-            .SelectMany(_ => ledger.Read(Ledger.Balance, "bob"));
+            .SelectMany(_ => ledger.Read(Ledger.Balance.For("bob")));
 
         Run(balance).AssertEqual(OnNext(5, 30), OnCompleted<int>(5));
         // end-snippet
@@ -113,7 +114,7 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
     {
         // begin-snippet: composing-read-your-own-writes
         var shown = 0;
-        var balance = ledger.Observe(Ledger.Balance, "bob");
+        var balance = ledger.Observe(Ledger.Balance.For("bob"));
         using var display = balance.Subscribe(value => shown = value);
 
         var shownAfterEach = Observable.Concat(Pay(30), Pay(0));        // the second changes nothing
@@ -133,7 +134,7 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         // begin-snippet: composing-what-happens-on-failure
         At(3, () => ledger.Propose(new Transfer("ada", "eve", 5)).Subscribe());
 
-        var balance = ledger.Observe(Ledger.Balance, "eve").Retry();        // the query throws until the account exists
+        var balance = ledger.Observe(Ledger.Balance.For("eve")).Retry();        // the query throws until the account exists
 
         Run(balance).AssertEqual(OnNext(3, 5));
         // end-snippet
@@ -145,7 +146,7 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         // begin-snippet: composing-defaults
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
-        var texts = ledger.Observe(Ledger.Balance, "bob").WithIndex().Select(latest => $"{latest.Value} at {latest.Index.Value}");
+        var texts = ledger.Observe(Ledger.Balance.For("bob")).WithIndex().Select(latest => $"{latest.Value} at {latest.Index.Value}");
 
         Run(texts).AssertEqual(OnNext(1, "0 at 1"), OnNext(3, "30 at 3"));
         // end-snippet
@@ -158,7 +159,7 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
         At(5, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
-        var shared = ledger.Observe(Ledger.Balance, "bob").Replay(1).RefCount();
+        var shared = ledger.Observe(Ledger.Balance.For("bob")).Replay(1).RefCount();
         At(2, () => shared.Skip(1).Subscribe(_ => throw new FormatException()));
 
         Run(shared).AssertEqual(OnNext(1, 0), OnNext(3, 30));       // neither 60 nor an error
@@ -170,8 +171,9 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
     {
         var members = ClusterConfiguration.Of(1);
         var transport = new InMemoryNetwork(members).Connect(new(1));
-        await using var ledger = RaftNode.Start(
+        await using var node = RaftNode.Start(
             new() { Id = new(1), InitialConfiguration = members, Transport = transport, Storage = new InMemoryStorage() }, new Ledger());
+        var ledger = node.GetClient<Accounts>();
 
         // begin-snippet: readme-observe-it
         var both = ledger.Observe(Ledger.Balance.For("ada"), Ledger.Balance.For("bob"));
@@ -191,13 +193,13 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithStateMachine(new Ledger());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         var leader = cluster.AwaitLeader();
-        var ledger = cluster.GetNode<Accounts>(cluster.Nodes.First(node => node != leader));
+        var ledger = cluster.GetClient<Accounts>(cluster.Nodes.First(node => node != leader));
 
         var transfer = ledger.ProposeAsync(new Transfer("ada", "bob", 30));
         cluster.PowerOff(leader);                                               // before the command has arrived
 
         Assert.Equal(70, cluster.Await(transfer));
-        Assert.Equal(30, cluster.Await(ledger.ReadAsync(Ledger.Balance, "bob")));
+        Assert.Equal(30, cluster.Await(ledger.ReadAsync(Ledger.Balance.For("bob"))));
         // end-snippet
     }
 }

@@ -15,9 +15,10 @@ public sealed class ExtensionExample
             var transport = new InMemoryNetwork(cluster).Connect(id);
             await using var node = RaftNode.Start(
                 new() { Id = id, InitialConfiguration = cluster, Transport = transport, Storage = storage }, new IdAllocator());
+            var ids = node.GetClient<long>();
 
-            Assert.Equal(firstId, await node.ProposeAsync(10));
-            Assert.True(node.ReadStale().Index <= durable);
+            Assert.Equal(firstId, await ids.ProposeAsync(new Reserve(10)));
+            Assert.True((await ids.ReadStaleStateAsync()).Index <= durable);
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
@@ -9,8 +8,6 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft;
-using BankClient = RxRaft.RaftClient<System.Collections.Immutable.ImmutableDictionary<string, long>, Examples.Deposit, long>;
-using Change = RxRaft.FeedItem<System.Collections.Immutable.ImmutableDictionary<string, long>, Examples.Deposit, long>;
 
 namespace Examples;
 
@@ -23,33 +20,30 @@ public sealed class FeedExamples
     [Fact]
     public async Task Node_and_client_have_the_feed()
     {
-        // begin-snippet: feed-filters
-        var account = new FeedFilter<ImmutableDictionary<string, long>, Deposit, long, string>(
-            "account",
-            selectState: (accounts, name) => accounts.Clear().Add(name, accounts.GetValueOrDefault(name)),
-            includes: (deposit, _, name) => deposit.Account == name);
-        // end-snippet
-
-        using var host = await StartAsync(account);
+        using var host = await StartAsync();
         await using var client = Connect();
-        var node = host.Services.GetRequiredService<RaftNode<ImmutableDictionary<string, long>, Deposit, long>>();
+        var bank = host.Services.GetRequiredService<IRaftClient<Balances>>();
 
         // begin-snippet: feed-example
-        using var subscription = node.ObserveChanges().Subscribe(change => Console.WriteLine(change switch
+        using var subscription = bank.ObserveFeed().Subscribe(item => Console.WriteLine(item switch
         {
-            Change.Reset reset => $"{reset.State.Count} accounts",
-            Change.Applied applied => $"{applied.Command.Account} now has {applied.Result}",
-            _ => $"current at {change.Position}",
+            FeedItem<Balances>.Reset reset => $"{reset.State.ByAccount.Count} accounts",
+            FeedItem<Balances>.Applied { Command: Deposit deposit, Result: long balance, WallClock: var time } =>
+                $"{time:T}: {deposit.Account} now has {balance}",
+            _ => $"current at {item.Position}",
         }));
         // end-snippet
 
+        bank = client.GetClient<Balances>();
+
         // begin-snippet: feed-filters-2
-        using var ada = client.ObserveChanges(account, "ada").Subscribe(Console.WriteLine);
+        using var ada = bank.ObserveFeed(Bank.Account.For("ada")).Subscribe(Console.WriteLine);
         // end-snippet
 
-        await client.ProposeAsync(new("ada", 100));
-        await client.ProposeAsync(new("bob", 5));
-        Assert.Equal([new("ada", 100)], Assert.IsType<Change.Reset>(await client.ObserveChanges(account, "ada").FirstAsync()).State);
+        await bank.ProposeAsync(new Deposit("ada", 100));
+        await bank.ProposeAsync(new Deposit("bob", 5));
+        var first = await bank.ObserveFeed(Bank.Account.For("ada")).FirstAsync();
+        Assert.Equal([new("ada", 100)], Assert.IsType<FeedItem<Balances>.Reset>(first).State.ByAccount);
     }
 
     [Fact]
@@ -60,25 +54,25 @@ public sealed class FeedExamples
         var connectionString = $"Data Source={directory.FullName}/bank.db;Pooling=false";
         using (var host = await StartAsync())
         {
-            await client.ProposeAsync(new("ada", 100));
+            await client.GetClient<Balances>().ProposeAsync(new Deposit("ada", 100));
             await ProjectUntilAsync(client, "ada=100");
-            await client.ProposeAsync(new("bob", 5));
+            await client.GetClient<Balances>().ProposeAsync(new Deposit("bob", 5));
             await ProjectUntilAsync(client, "ada=100,bob=5");
             await host.StopAsync();
         }
 
         using var blank = await StartAsync();
         await using var restarted = Connect();
-        await restarted.ProposeAsync(new("eve", 1));
+        await restarted.GetClient<Balances>().ProposeAsync(new Deposit("eve", 1));
         await ProjectUntilAsync(restarted, "eve=1");
         directory.Delete(recursive: true);
 
-        async Task ProjectUntilAsync(BankClient source, string rows)
+        async Task ProjectUntilAsync(RaftClient source, string rows)
         {
             await using var database = new SqliteConnection(connectionString);
             await database.OpenAsync();
             using var stopping = new CancellationTokenSource();
-            var projection = ProjectAsync(source, database, stopping.Token);
+            var projection = ProjectAsync(source.GetClient<Balances>(), database, stopping.Token);
             await Observable.Interval(TimeSpan.FromMilliseconds(10)).FirstAsync(_ => ReadRows() == rows).ToTask().WaitAsync(MaxWait);
             await stopping.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => projection);
@@ -98,10 +92,11 @@ public sealed class FeedExamples
     {
         await using var client = Connect();
         using var host = await StartAsync();
-        await client.ProposeAsync(new("ada", 100));
+        await client.GetClient<Balances>().ProposeAsync(new Deposit("ada", 100));
 
-        using var clients = new BehaviorSubject<BankClient>(client);
-        using var balances = ToChangeSets(clients.Select(current => current.ObserveChanges()).Switch()).AsObservableCache();
+        using var clients = new BehaviorSubject<RaftClient>(client);
+        var feed = clients.Select(current => current.GetClient<Balances>().ObserveFeed()).Switch();
+        using var balances = ToChangeSets(feed).AsObservableCache();
         await balances.Connect().FirstAsync().ToTask().WaitAsync(MaxWait);
         var next = balances.Connect().Skip(1).FirstAsync().ToTask();
         await host.StopAsync();
@@ -116,7 +111,7 @@ public sealed class FeedExamples
     [Fact]
     public void Rows_that_swap_their_groups_across_a_reset_are_both_kept()
     {
-        using var feed = new Subject<Change>();
+        using var feed = new Subject<FeedItem<Balances>>();
         using var groups = ToChangeSets(feed).Group(account => account.Value).AsObservableCache();
 
         Reset(ada: 1, bob: 2);
@@ -125,7 +120,7 @@ public sealed class FeedExamples
         Assert.Equal(["1 bob", "2 ada"], groups.Items.SelectMany(group => group.Cache.Keys.Select(name => $"{group.Key} {name}")).Order());
 
         void Reset(long ada, long bob) =>
-            feed.OnNext(new Change.Reset(default, new Bank().InitialState.Add("ada", ada).Add("bob", bob), ResetCause.TooOld));
+            feed.OnNext(new FeedItem<Balances>.Reset { State = new(new Bank().InitialState.ByAccount.Add("ada", ada).Add("bob", bob)) });
     }
 
     [Fact]
@@ -133,29 +128,31 @@ public sealed class FeedExamples
     {
         await using var client = Connect();
         using var host = await StartAsync();
-        var balances = ToChangeSets(client.ObserveChanges());
+        var balances = ToChangeSets(client.GetClient<Balances>().ObserveFeed());
         var unsubscribed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var faulty = balances.Finally(unsubscribed.SetResult).Subscribe(_ => throw new InvalidOperationException("a bug in a view"));
         var healthy = balances.WatchValue("bob").FirstAsync().ToTask();
 
-        await client.ProposeAsync(new("ada", 100));
+        await client.GetClient<Balances>().ProposeAsync(new Deposit("ada", 100));
         await unsubscribed.Task.WaitAsync(MaxWait);
-        await client.ProposeAsync(new("bob", 5));
+        await client.GetClient<Balances>().ProposeAsync(new Deposit("bob", 5));
 
         Assert.Equal(5, (await healthy.WaitAsync(MaxWait)).Value);
     }
 
-    private static IObservable<IChangeSet<KeyValuePair<string, long>, string>> ToChangeSets(IObservable<Change> feed)
+    private static IObservable<IChangeSet<KeyValuePair<string, long>, string>> ToChangeSets(IObservable<FeedItem<Balances>> feed)
     {
         // begin-snippet: feed-dynamicdata-cache
         var balances = Observable.Create<IChangeSet<KeyValuePair<string, long>, string>>(observer =>
         {
             var cache = new SourceCache<KeyValuePair<string, long>, string>(account => account.Key);
             var output = cache.Connect().Subscribe(observer);
-            var input = feed.Subscribe(change =>
+            var input = feed.Subscribe(item =>
             {
-                if (change is Change.Reset reset) cache.EditDiff(reset.State, (old, current) => old.Value == current.Value);
-                if (change is Change.Applied applied) cache.AddOrUpdate(KeyValuePair.Create(applied.Command.Account, applied.Result));
+                if (item is FeedItem<Balances>.Reset reset)
+                    cache.EditDiff(reset.State.ByAccount, (old, current) => old.Value == current.Value);
+                if (item is FeedItem<Balances>.Applied { Command: Deposit deposit, Result: long balance })
+                    cache.AddOrUpdate(KeyValuePair.Create(deposit.Account, balance));
             }, observer.OnError, observer.OnCompleted);
             return new CompositeDisposable(input, output, cache);
         });
@@ -165,28 +162,28 @@ public sealed class FeedExamples
     }
 
     [SuppressMessage("Security", "CA2100", Justification = "All statements are constants.")]
-    private static async Task ProjectAsync(BankClient client, SqliteConnection database, CancellationToken stopping)
+    private static async Task ProjectAsync(IRaftClient<Balances> bank, SqliteConnection database, CancellationToken stopping)
     {
         // begin-snippet: feed-table-in-database
         Run("CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance INTEGER)");
         Run("CREATE TABLE IF NOT EXISTS feed (id INTEGER PRIMARY KEY, position TEXT)");
         FeedPosition? after = Run("SELECT position FROM feed") is string text ? FeedPosition.Parse(text) : null;
 
-        await foreach (var change in client.ReadChangesAsync(after, cancellationToken: stopping))
+        await foreach (var item in bank.ReadFeedAsync(after, cancellationToken: stopping))
         {
             using var transaction = database.BeginTransaction();
-            switch (change)
+            switch (item)
             {
-                case Change.Reset reset:
+                case FeedItem<Balances>.Reset reset:
                     Run("DELETE FROM balances");
-                    foreach (var (name, balance) in reset.State) Run("INSERT INTO balances VALUES (@0, @1)", name, balance);
+                    foreach (var (name, value) in reset.State.ByAccount) Run("INSERT INTO balances VALUES (@0, @1)", name, value);
                     break;
-                case Change.Applied applied:
-                    Run("REPLACE INTO balances VALUES (@0, @1)", applied.Command.Account, applied.Result);
+                case FeedItem<Balances>.Applied { Command: Deposit deposit, Result: long balance }:
+                    Run("REPLACE INTO balances VALUES (@0, @1)", deposit.Account, balance);
                     break;
             }
 
-            Run("REPLACE INTO feed VALUES (1, @0)", change.Position.ToString());
+            Run("REPLACE INTO feed VALUES (1, @0)", item.Position.ToString());
             transaction.Commit();
         }
 
@@ -200,9 +197,9 @@ public sealed class FeedExamples
         // end-snippet
     }
 
-    private BankClient Connect() => RaftClient.Connect(new() { Cluster = "bank", Addresses = [address] }, new Bank());
+    private RaftClient Connect() => RaftClient.Connect(new() { Cluster = "bank", Addresses = [address] }, new Bank());
 
-    private async Task<IHost> StartAsync(params RaftQuery[] filters)
+    private async Task<IHost> StartAsync()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new()
         {
@@ -210,9 +207,22 @@ public sealed class FeedExamples
         });
         builder.Configuration["Raft:AllowInMemoryStorage"] = "true";
         builder.Configuration["Raft:MinElectionTimeout"] = "00:00:00.1";
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank()).ServeClients(filters);
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Bank()).ServeClients();
         var host = builder.Build();
         await host.StartAsync();
         return host;
+    }
+
+    /// <summary>The bank of the examples, with a filter.</summary>
+    private sealed class Bank : RaftStateMachine<Balances>
+    {
+        // begin-snippet: feed-filters
+        public static readonly FeedFilter<Balances, string> Account = new(
+            "account",
+            selectState: (balances, name) => new(balances.ByAccount.Clear().Add(name, balances.Of(name))),
+            includes: (command, _, name) => command is Deposit deposit && deposit.Account == name);
+        // end-snippet
+
+        public override Balances InitialState => new Examples.Bank().InitialState;
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net.ServerSentEvents;
 using Examples.Composing;
 using Microsoft.AspNetCore.Builder;
@@ -39,7 +38,8 @@ public sealed class HostingExamples
         var builder = CreateBuilder();
 
         // begin-snippet: readme-run-it
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Ledger())
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"))
+            .AddStateMachine(new Ledger())
             .AddLeaderService<Payday>();                                        // runs on the leader only
         builder.Services.AddHealthChecks().AddRaft();
         // end-snippet
@@ -85,7 +85,7 @@ public sealed class HostingExamples
     public async Task Browser_gets_the_balance_of_one_account_and_continues_after_its_last_event(string route)
     {
         var builder = WebApplication.CreateSlimBuilder([.. CreateArguments(), "--urls=http://127.0.0.1:0"]);
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank());
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Bank());
         await using var app = builder.Build();
 
         // begin-snippet: endpoints-requests-that-cluster-cannot-serve
@@ -93,33 +93,27 @@ public sealed class HostingExamples
         // end-snippet
 
         // begin-snippet: feed-feed-in-browser
-        app.MapRaftFeed<ImmutableDictionary<string, long>, Deposit, long>("/accounts/{name}/events",
-            reset: (accounts, http) => accounts.GetValueOrDefault($"{http.GetRouteValue("name")}"),
-            applied: (item, http) => item.Command.Account == $"{http.GetRouteValue("name")}" ? item.Result : null);
+        app.MapRaftFeed<Balances>("/accounts/{name}/events",
+            reset: (balances, http) => balances.Of($"{http.GetRouteValue("name")}"),
+            applied: (item, http) =>
+                item.Command is Deposit deposit && deposit.Account == $"{http.GetRouteValue("name")}" ? item.Result : null);
         // end-snippet
 
-        // begin-snippet: feed-filters-3
-        var ownAccount = new FeedFilter<ImmutableDictionary<string, long>, Deposit, long, string>(
-            "own-account",
-            selectState: (accounts, name) => accounts.Clear().Add(name, accounts.GetValueOrDefault(name)),
-            keys: (deposit, _) => [deposit.Account]);
-        // end-snippet
-
-        var bank = app.Services.GetRequiredService<IRaftClient<ImmutableDictionary<string, long>, Deposit, long>>();
+        var bank = app.Services.GetRequiredService<IRaftClient<Balances>>();
 
         // begin-snippet: feed-filters-4
-        app.MapRaftFeed<ImmutableDictionary<string, long>, Deposit, long>("/accounts/{name}/deposits",
-            read: (http, after, end) => bank.ReadChangesAsync(ownAccount, $"{http.GetRouteValue("name")}", after, cancellationToken: end),
-            reset: (accounts, _) => accounts.Values.Single(),
+        app.MapRaftFeed<Balances>("/accounts/{name}/deposits",
+            read: (http, after, end) =>
+                bank.ReadFeedAsync(Bank.OwnAccount.For($"{http.GetRouteValue("name")}"), after, cancellationToken: end),
+            reset: (balances, _) => balances.ByAccount.Values.Single(),
             applied: (item, _) => item.Result);
         // end-snippet
 
         await app.StartAsync();
-        var node = app.Services.GetRequiredService<RaftNode<ImmutableDictionary<string, long>, Deposit, long>>();
-        await node.ProposeAsync(new("ada", 1));
+        await bank.ProposeAsync(new Deposit("ada", 1));
         var reset = await ReadFirstEvent(lastId: null);
-        await node.ProposeAsync(new("bob", 20));
-        await node.ProposeAsync(new("ada", 300));
+        await bank.ProposeAsync(new Deposit("bob", 20));
+        await bank.ProposeAsync(new Deposit("ada", 300));
         var next = await ReadFirstEvent(reset.EventId);
 
         Assert.Equal([("reset", "1"), ("applied", "301")], [(reset.EventType, reset.Data), (next.EventType, next.Data)]);
@@ -137,15 +131,15 @@ public sealed class HostingExamples
     public async Task Hosted_service_waits_for_the_node_and_proposes()
     {
         var builder = CreateBuilder();
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank());
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Bank());
         builder.Services.AddHostedService<Teller>();
         using var host = builder.Build();
         await host.StartAsync();
 
         await host.Services.GetServices<IHostedService>().OfType<Teller>().Single().ExecuteTask!.WaitAsync(Limit);
 
-        var node = host.Services.GetRequiredService<RaftNode<ImmutableDictionary<string, long>, Deposit, long>>();
-        Assert.Equal(100, await node.ReadAsync(accounts => accounts["ada"]));
+        var bank = host.Services.GetRequiredService<IRaftClient<Balances>>();
+        Assert.Equal(100, await bank.ReadAsync(Bank.Total));
         await host.StopAsync();
     }
 
@@ -194,14 +188,12 @@ public sealed class HostingExamples
     // end-snippet
 
     // begin-snippet: hosting-example-2
-    public sealed class Teller(IRaftClient<ImmutableDictionary<string, long>, Deposit, long> bank) : BackgroundService
+    public sealed class Teller(IRaftClient<Balances> bank) : BackgroundService
     {
-        public static readonly RaftQuery<ImmutableDictionary<string, long>, long> Total = new("total", accounts => accounts.Values.Sum());
-
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             var balance = await bank.ProposeAsync(new Deposit("ada", 100), stoppingToken);      // applied exactly once
-            var total   = await bank.ReadAsync(Total, stoppingToken);                           // linearizable
+            var total   = await bank.ReadAsync(Bank.Total, stoppingToken);                      // linearizable
             Console.WriteLine($"balance {balance} of {total}");
         }
     }
@@ -218,6 +210,21 @@ public sealed class HostingExamples
             await using var registration = cancellationToken.Register(cancelled.SetResult);
             await cancelled.Task;
         }
+    }
+
+    /// <summary>The bank of the examples, with a filter.</summary>
+    private sealed class Bank : RaftStateMachine<Balances>
+    {
+        public static readonly RaftQuery<Balances, long> Total = Examples.Bank.Total;
+
+        // begin-snippet: feed-filters-3
+        public static readonly FeedFilter<Balances, string> OwnAccount = new(
+            "own-account",
+            selectState: (balances, name) => new(balances.ByAccount.Clear().Add(name, balances.Of(name))),
+            keys: (command, _) => command is Deposit deposit ? [deposit.Account] : []);
+        // end-snippet
+
+        public override Balances InitialState => new Examples.Bank().InitialState;
     }
 
     private sealed class Payday(IRaftClient<Accounts> ledger, TaskCompletionSource<long> balance) : BackgroundService

@@ -17,22 +17,20 @@ public sealed class NumberSerializer : ISerializer<long>
         ? BinaryPrimitives.ReadInt64LittleEndian(bytes.Span)
         : throw new InvalidDataException($"A number has 8 bytes, not {bytes.Length}");
 }
+// end-snippet
 
-public sealed class IdAllocator : IStateMachine<long, long, long>
+// begin-snippet: state-machines-other-formats
+[RaftCommand("reserve")]        // reserves a range of ids, and returns the first one
+public sealed record Reserve(uint Count) : ICommand<long, long>
 {
-    public long InitialState => 1;
+    public (long, long) Apply(long nextId, ApplyContext context) => (checked(nextId + Count), nextId);
+}
 
-    public ISerializer<long> StateSerializer { get; } = new NumberSerializer();
+public sealed class IdAllocator : RaftStateMachine<long>
+{
+    public override long InitialState => 1;
 
-    public ISerializer<long> CommandSerializer => StateSerializer;
-
-    public ISerializer<long> ResultSerializer => StateSerializer;
-
-    // Reserves a range of ids, and returns the first one.
-    public (long State, long Result) Apply(long nextId, long count, ApplyContext context)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(count);
-        return (checked(nextId + count), nextId);
-    }
+    // The state and the result are binary. For Reserve this returns null, so the command stays JSON.
+    protected override ISerializer<T>? CreateSerializer<T>() => new NumberSerializer() as ISerializer<T>;
 }
 // end-snippet

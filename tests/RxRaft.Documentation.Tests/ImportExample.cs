@@ -8,8 +8,7 @@ using RxRaft.Testing;
 namespace Examples;
 
 // begin-snippet: ordering-import-that-several-processes-share
-public sealed class Importer(
-    RaftWorkers workers, IRaftClient<Stock> warehouse, DeliveryFiles files) : BackgroundService
+public sealed class Importer(RaftWorkers workers, IRaftClient<Stock> warehouse, DeliveryFiles files) : BackgroundService
 {
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         workers.Join("importers", partitions: 4).RunWhileOwnerAsync(ImportAsync, stoppingToken);
@@ -38,15 +37,15 @@ public sealed class ImportExample
     [Fact]
     public void Each_line_is_imported_once_although_a_worker_crashes()
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) =>
-            services.AddSingleton<DeliveryFiles>().AddHostedService<Importer>().AddRaft(_ => { }, new Warehouse()).AddWorkers());
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => services
+            .AddSingleton<DeliveryFiles>().AddHostedService<Importer>().AddRaft(_ => { }).AddStateMachine(new Warehouse()).AddWorkers());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(7));
 
         cluster.PowerOff(cluster.AwaitLeader());
         cluster.RunFor(TimeSpan.FromSeconds(40));
 
-        var stock = cluster.GetNode<Stock>(cluster.AwaitLeader()).ReadStale().State;
+        var stock = cluster.Await(cluster.GetClient<Stock>(cluster.AwaitLeader()).ReadStateAsync());
         Assert.Equal([55, 55, 55, 55], stock.Quantities.Values);
     }
 }

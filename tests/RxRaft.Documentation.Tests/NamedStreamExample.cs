@@ -16,14 +16,15 @@ public sealed class NamedStreamExample
             Transport = new InMemoryNetwork(cluster).Connect(id),
             Storage = new InMemoryStorage(),
         }, new Bank());
+        var bank = node.GetClient<Balances>();
         var deposits = Observable.Range(1, 3).Select(amount => new Deposit("ada", amount));
 
         // begin-snippet: ordering-resuming-stream
-        var import = node.ProposeResumable("deposits-2030-01.csv", applied => deposits.Skip((int)applied));
+        var import = bank.ProposeResumable("deposits-2030-01.csv", applied => deposits.Skip((int)applied));
         await import.Retry(3).ForEachAsync(balance => Console.WriteLine(balance));
         // end-snippet
 
         Assert.Equal(0, await import.Count());
-        Assert.Equal(6, await node.ReadAsync(accounts => accounts["ada"]));
+        Assert.Equal(6, await bank.ReadAsync(Bank.Total));
     }
 }

@@ -28,17 +28,17 @@ public sealed class OutboxExample
             services.AddSingleton(server);
 
             // begin-snippet: outbox-example-2
-            services.AddRaft(section, new Club())
-                .AddOutbox<Mail, MailSender>(pending: club => club.Unsent, done: key => new MarkSent(key));
+            services.AddRaft(section).AddStateMachine(new Club(), club => club
+                .AddOutbox<Mail, MailSender>(pending: members => members.Unsent, done: key => new MarkSent(key)));
             // end-snippet
         });
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        var node = cluster.GetNode<Members>(cluster.AwaitLeader());
-        _ = node.ProposeAsync(new SignUp("ada@example.org"));
+        var client = cluster.GetClient<Members>(cluster.AwaitLeader());
+        _ = client.ProposeAsync(new SignUp("ada@example.org"));
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
         Assert.Equal(new("ada@example.org", "Welcome"), Assert.Single(server.Received).Value);
-        Assert.Empty(node.ReadStale().State.Unsent.Items);
+        Assert.Empty(cluster.Await(client.ReadStateAsync()).Unsent.Items);
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Examples;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
@@ -14,11 +13,11 @@ builder.Configuration.AddCommandLine(
     "Raft:DataDirectory=/dev/null/data", "Raft:Journal:Directory=/dev/null/journal", "Raft:Tls:CertificatePath=missing.pem",
 ]);
 builder.Logging.ClearProviders();
-builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank()).AddPart(WebApplicationFactoryExamples.Tickets);
+builder.Services.AddRaft(builder.Configuration.GetSection("Raft"))
+    .AddStateMachine(new Bank()).AddStateMachine(new WebApplicationFactoryExamples.Tickets()).ServeClients();
 builder.UseRaftEarlyStart();
 
 var app = builder.Build();
 app.MapRaft();
-app.MapPost("/deposits", (Deposit deposit, IRaftClient<ImmutableDictionary<string, long>, Deposit, long> bank) =>
-    bank.ProposeAsync(deposit));
+app.MapPost("/deposits", (Deposit deposit, IRaftClient<Balances> bank) => bank.ProposeAsync(deposit));
 app.Run();

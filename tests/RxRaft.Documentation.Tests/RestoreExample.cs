@@ -12,12 +12,16 @@ public sealed class RestoreExample
 
     private sealed record Cluster(ImmutableList<string> Jobs, ImmutableList<string> Workers, string? Webhook);
 
-    private sealed class Scheduler : JsonStateMachine<Cluster, string, int>
+    [RaftCommand("add-job")]
+    private sealed record AddJob(string Name) : ICommand<Cluster, int>
+    {
+        public (Cluster, int) Apply(Cluster state, ApplyContext context) =>
+            (state with { Jobs = state.Jobs.Add(Name) }, state.Jobs.Count + 1);
+    }
+
+    private sealed class Scheduler : RaftStateMachine<Cluster>
     {
         public override Cluster InitialState => new([], [], null);
-
-        public override (Cluster State, int Result) Apply(Cluster state, string command, ApplyContext context) =>
-            (state with { Jobs = state.Jobs.Add(command) }, state.Jobs.Count + 1);
 
         // begin-snippet: state-machines-after-restore
         public override Cluster ApplyRestore(Cluster state, bool isClone, ApplyContext context) =>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -18,7 +17,7 @@ public sealed class ServiceSimulationExample
     {
         var receipts = new List<long>();                                        // a fake that all nodes share
         var options  = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithServices((node, services) =>
-            services.AddSingleton(receipts).AddRaft(section, new Bank()).AddLeaderService<Payday>());
+            services.AddSingleton(receipts).AddRaft(section).AddStateMachine(new Bank()).AddLeaderService<Payday>());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
 
         cluster.RunFor(TimeSpan.FromSeconds(25));
@@ -31,14 +30,13 @@ public sealed class ServiceSimulationExample
         Assert.Equal([100, 200, 300], receipts);
     }
 
-    private sealed class Payday(RaftNode<ImmutableDictionary<string, long>, Deposit, long> node, TimeProvider time, List<long> receipts)
-        : BackgroundService
+    private sealed class Payday(IRaftClient<Balances> bank, TimeProvider time, List<long> receipts) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             using var timer = new PeriodicTimer(TimeSpan.FromSeconds(10), time);
             while (await timer.WaitForNextTickAsync(stoppingToken))
-                receipts.Add(await node.ProposeAsync(new Deposit("ada", 100), stoppingToken));
+                receipts.Add(await bank.ProposeAsync(new Deposit("ada", 100), stoppingToken));
         }
     }
     // end-snippet

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
 
@@ -34,7 +33,7 @@ public sealed class SimulationExamples
         var leader   = cluster.AwaitLeader();
         var follower = cluster.RunningNodes.First(node => node != leader);
 
-        var balance = cluster.GetNode<ImmutableDictionary<string, long>, Deposit, long>(follower)
+        var balance = cluster.GetClient<Balances>(follower)
             .ProposeAsync(new Deposit("ada", 100));                             // time stands still until Await
         cluster.PowerOff(leader);
 
@@ -47,7 +46,7 @@ public sealed class SimulationExamples
     [InlineData(1), InlineData(2), InlineData(3)]
     public void Bank_keeps_every_deposit_whatever_fails(ulong seed)
     {
-        var workload = new WorkloadDefinition<ImmutableDictionary<string, long>, Deposit, long>(
+        var workload = new Workload<Balances>(
             new Bank(), (random, number, _) => new Deposit(random.NextBool(0.5) ? "ada" : "bob", number));
 
         Swarm.Run(seed, swarm => swarm.WithWorkload(workload));

@@ -4,23 +4,44 @@ using RxRaft;
 namespace Examples;
 
 // begin-snippet: guides-bank-in-examples
-public sealed record Deposit(string Account, long Amount);
-
-public sealed class Bank : JsonStateMachine<ImmutableDictionary<string, long>, Deposit, long>
+public sealed record Balances(ImmutableDictionary<string, long> ByAccount)
 {
-    public override ImmutableDictionary<string, long> InitialState => ImmutableDictionary<string, long>.Empty;
+    public long Of(string account) => ByAccount.GetValueOrDefault(account);
+}
 
-    public override (ImmutableDictionary<string, long> State, long Result) Apply(
-        ImmutableDictionary<string, long> accounts, Deposit deposit, ApplyContext context)
+[RaftCommand("deposit")]
+public sealed record Deposit(string Account, long Amount) : ICommand<Balances, long>
+{
+    public (Balances, long) Apply(Balances balances, ApplyContext context)
     {
-        var balance = accounts.GetValueOrDefault(deposit.Account) + deposit.Amount;
-        return (accounts.SetItem(deposit.Account, balance), balance);
+        var balance = balances.Of(Account) + Amount;
+        return (new(balances.ByAccount.SetItem(Account, balance)), balance);
     }
+}
+
+public sealed class Bank : RaftStateMachine<Balances>
+{
+    public static readonly RaftQuery<Balances, string, long> Balance = new("balance", (balances, account) => balances.Of(account));
+
+    public static readonly RaftQuery<Balances, long> Total = new("total", balances => balances.ByAccount.Values.Sum());
+
+    public override Balances InitialState => new(ImmutableDictionary<string, long>.Empty);
 }
 // end-snippet
 
 public sealed class StateMachineExample
 {
+    // begin-snippet: testing-without-a-cluster
+    [Fact]
+    public void Deposit_raises_the_balance()
+    {
+        var (balances, result) = new Deposit("ada", 100).Apply(new Bank().InitialState, new ApplyContext());
+
+        Assert.Equal(100, result);
+        Assert.Equal(100, Bank.Balance.For("ada").Evaluate(balances));
+    }
+    // end-snippet
+
     [Fact]
     public async Task Every_node_accepts_commands_and_reads()
     {
@@ -37,13 +58,14 @@ public sealed class StateMachineExample
         foreach (var node in nodes)
         {
             // begin-snippet: guides-bank-in-examples-2
-            long balance = await node.ProposeAsync(new Deposit("ada", 100));        // applied exactly once; call any node
-            long seen    = await node.ReadAsync(accounts => accounts["ada"]);       // linearizable: never stale
+            var bank = node.GetClient<Balances>();
+            long balance = await bank.ProposeAsync(new Deposit("ada", 100));        // applied exactly once; call any node
+            long seen    = await bank.ReadAsync(Bank.Balance.For("ada"));           // linearizable: never stale
             // end-snippet
             Assert.Equal(balance, seen);
         }
 
-        Assert.Equal(300, await nodes[0].ReadAsync(accounts => accounts["ada"]));
+        Assert.Equal(300, await nodes[0].GetClient<Balances>().ReadAsync(Bank.Total));
         foreach (var node in nodes) await node.DisposeAsync();
     }
 
@@ -61,9 +83,10 @@ public sealed class StateMachineExample
                 Storage = new InMemoryStorage(),
             },
             new Bank());
+        var bank = node.GetClient<Balances>();
         var printing = PrintAsync();
 
-        await node.ProposeAsync(new Deposit("ada", 100));
+        await bank.ProposeAsync(new Deposit("ada", 100));
         Assert.False(printing.IsCompleted);
         await node.DisposeAsync();
         await printing;
@@ -71,8 +94,8 @@ public sealed class StateMachineExample
         async Task PrintAsync()
         {
             // begin-snippet: feed-example-2
-            await foreach (var change in node.ReadChangesAsync())   // node.ObserveChanges() is the IObservable
-                Console.WriteLine(change);                          // Reset, Applied or CaughtUp
+            await foreach (var item in bank.ReadFeedAsync())
+                Console.WriteLine(item);        // Reset, Applied or CaughtUp
             // end-snippet
         }
     }

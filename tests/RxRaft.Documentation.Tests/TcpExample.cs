@@ -39,7 +39,7 @@ public sealed class TcpExample
             }, new Bank());
             // end-snippet
 
-            var balance = await node.ProposeAsync(new Deposit("ada", 100));
+            var balance = await node.GetClient<Balances>().ProposeAsync(new Deposit("ada", 100));
             if (balance == 300) founded.SetResult();
             using var members = node.Membership.Subscribe(configuration =>
             {

@@ -15,13 +15,12 @@ public sealed class TimerExample
         _ = GetLeader().ProposeAsync(new HoldSeat("A1"));
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
-        cluster.PowerOff(GetLeader().Id);
+        cluster.PowerOff(cluster.AwaitLeader());
         cluster.RunFor(TimeSpan.FromSeconds(28));
-        Assert.Single(GetLeader().ReadStale().State.BySeat);
+        Assert.Single(cluster.Await(GetLeader().ReadStaleStateAsync()).State.BySeat);
         cluster.RunFor(TimeSpan.FromSeconds(2));
-        Assert.Empty(GetLeader().ReadStale().State.BySeat);
+        Assert.Empty(cluster.Await(GetLeader().ReadStaleStateAsync()).State.BySeat);
 
-        RaftNode<Holds> GetLeader() =>
-            cluster.GetNode<Holds>(cluster.AwaitLeader());
+        IRaftClient<Holds> GetLeader() => cluster.GetClient<Holds>(cluster.AwaitLeader());
     }
 }

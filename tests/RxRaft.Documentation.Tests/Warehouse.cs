@@ -31,7 +31,7 @@ public sealed record Ship(string Product, uint Quantity) : ICommand<Stock, Shipm
     }
 }
 
-public sealed class Warehouse : JsonStateMachine<Stock>
+public sealed class Warehouse : RaftStateMachine<Stock>
 {
     public static readonly RaftQuery<Stock, string, long> InStock =
         new("in-stock", (stock, product) => stock.Quantities.GetValueOrDefault(product));

@@ -20,14 +20,13 @@ public sealed class WarehouseExample
         var builder = WebApplication.CreateSlimBuilder(["--environment=Development"]);
         builder.WebHost.UseTestServer();
         // begin-snippet: state-machines-example-2
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Warehouse());
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Warehouse());
         var app = builder.Build();
         app.UseRaftProblems();
 
-        app.MapPost("/deliveries", (Receive delivery, IRaftClient<Stock> warehouse) =>
-            warehouse.ProposeAsync(delivery));
+        app.MapPost("/deliveries", (Receive delivery, IRaftClient<Stock> warehouse) => warehouse.ProposeAsync(delivery));
         app.MapGet("/stock/{product}", (string product, IRaftClient<Stock> warehouse) =>
-            warehouse.ReadAsync(Warehouse.InStock, product));
+            warehouse.ReadAsync(Warehouse.InStock.For(product)));
         // end-snippet
         // begin-snippet: idempotency-example
         app.MapPost("/customers/{customer:int}/shipments", (
@@ -58,12 +57,9 @@ public sealed class WarehouseExample
     {
         var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithStateMachine(new Warehouse());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
-        var (warehouse, seen) = (cluster.GetNode<Stock>(cluster.Nodes[0]), new List<Shipment>());
-        // begin-snippet: state-machines-where-commands-of-several-types-meet
-        IObservable<Shipment> shipments = warehouse.ObserveChanges()
-            .OfType<FeedItem<Stock, ICommand<Stock>, RaftResult>.Applied>()
-            .SelectMany(item => item.Command is Ship ship ? new[] { item.Result.For(ship) } : []);
-        // end-snippet
+        var (warehouse, seen) = (cluster.GetClient<Stock>(cluster.Nodes[0]), new List<Shipment>());
+        var shipments = warehouse.ObserveFeed()
+            .SelectMany(item => item is FeedItem<Stock>.Applied { Command: Ship, Result: Shipment shipment } ? new[] { shipment } : []);
         using var subscription = shipments.Subscribe(seen.Add);
 
         cluster.Await(warehouse.ProposeAsync(new Receive("tea", 5)));

@@ -13,8 +13,6 @@ namespace Examples;
 
 public sealed class WebApplicationFactoryExamples
 {
-    internal static readonly RaftPart<int, int, int> Tickets = new("tickets", new Sum());
-
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     [Fact]
@@ -44,14 +42,14 @@ public sealed class WebApplicationFactoryExamples
     public async Task Synchronous_disposal_stops_a_node_with_leader_work()
     {
         var factory = CreateFactory();
-        var node = factory.Services.GetRequiredService<RaftNode>();
+        var node = factory.Services.GetRequiredService<IRaftNode>();
         var working = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var work = node.WhileLeader(run => Observable.Never<WorkContext>().StartWith(run)).Do(_ => working.TrySetResult()).ToTask();
         await working.Task.WaitAsync(MaxWait);
 
         factory.Dispose();
 
-        Assert.True(node.Completion.IsCompletedSuccessfully);
+        Assert.True(node.Role.ToTask().IsCompletedSuccessfully);
         await work.WaitAsync(MaxWait);
     }
 
@@ -62,7 +60,7 @@ public sealed class WebApplicationFactoryExamples
         var section = new ConfigurationBuilder()
             .AddCommandLine(["Cluster=bank", "Addresses:0=192.0.2.1:7000", "Tls:CertificatePath=missing.pem"]).Build();
         var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddRaftClient(section).AddPart(Tickets);
+        builder.Services.AddRaftClient(section).AddStateMachine(new Tickets());
         builder.Services.ConnectRaftClientsTo(factory.Services);
         using var client = builder.Build();
 
@@ -84,12 +82,18 @@ public sealed class WebApplicationFactoryExamples
         .WithWebHostBuilder(web => web.UseEnvironment("Testing").ConfigureTestServices(services => services.UseInMemoryRaft()));
 
     private static Task<int> DrawTicket(IServiceProvider services) =>
-        services.GetRequiredService<IRaftClient<int, int, int>>().ProposeAsync(1);
+        services.GetRequiredService<IRaftClient<int>>().ProposeAsync(new Draw());
 
-    private sealed class Sum : JsonStateMachine<int, int, int>
+    internal sealed class Tickets : RaftStateMachine<int>
     {
-        public override int InitialState => 0;
+        public override string Name => "tickets";
 
-        public override (int State, int Result) Apply(int state, int command, ApplyContext context) => (state + command, state + command);
+        public override int InitialState => 0;
+    }
+
+    [RaftCommand("draw")]
+    private sealed record Draw : ICommand<int, int>
+    {
+        public (int, int) Apply(int last, ApplyContext context) => (last + 1, last + 1);
     }
 }

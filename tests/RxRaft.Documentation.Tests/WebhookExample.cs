@@ -30,12 +30,13 @@ public sealed class WebhookExample
         var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithServices((_, services) =>
         {
             services.AddHttpClient("webhooks").ConfigurePrimaryHttpMessageHandler(() => new FailingOnce(keys));
-            services.AddRaft(_ => { }, new Club()).AddOutbox<Mail, WebhookSender>(club => club.Unsent, key => new MarkSent(key));
+            services.AddRaft(_ => { }).AddStateMachine(new Club(), club => club
+                .AddOutbox<Mail, WebhookSender>(members => members.Unsent, key => new MarkSent(key)));
         });
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(3));
 
-        _ = cluster.GetNode<Members>(cluster.Nodes[0]).ProposeAsync(new SignUp("ada@example.org"));
+        _ = cluster.GetClient<Members>(cluster.Nodes[0]).ProposeAsync(new SignUp("ada@example.org"));
         cluster.RunFor(TimeSpan.FromSeconds(10));
 
         Assert.Equal([keys[0], keys[0]], keys);

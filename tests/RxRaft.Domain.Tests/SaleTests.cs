@@ -10,7 +10,7 @@ public sealed class SaleTests
     [Fact]
     public void Upgrade_test_reaches_a_fixed_date_behind_a_recurring_timer()
     {
-        var workload = new WorkloadDefinition<Sale>(new Sales(), (_, _, _) => new Buy());
+        var workload = new Workload<Sale>(new Sales(), (_, _, _) => new Buy());
 
         Assert.Empty(RollingUpgradeTest.Run(workload, workload).UntestedCommands);
     }
@@ -49,11 +49,11 @@ public sealed class SaleTests
     }
 
     [JsonDerivedType(typeof(SoldOut), "sold-out")]
-    private sealed class Sales : JsonStateMachine<Sale>
+    private sealed class Sales : RaftStateMachine<Sale>
     {
         public override Sale InitialState => new(HasBegun: false, TimeSpan.Zero);
 
-        public override Option<Timer<ICommand<Sale>>> GetNextTimer(Sale sale) => Earliest(
-            At(sale.NextTick, new Tick()), sale.HasBegun ? None : At(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero), new Begin()));
+        public override RaftTimer<Sale>? GetNextTimer(Sale sale) => Earliest(
+            At(sale.NextTick, new Tick()), sale.HasBegun ? null : At(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero), new Begin()));
     }
 }

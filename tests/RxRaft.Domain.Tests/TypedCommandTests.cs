@@ -1,17 +1,12 @@
-using System.Buffers;
 using System.Reactive.Linq;
-using System.Text;
-using System.Text.Json;
 using Microsoft.Reactive.Testing;
 using RxRaft.Domain.Auction;
-using HouseItem = RxRaft.FeedItem<RxRaft.Domain.Auction.House, RxRaft.ICommand<RxRaft.Domain.Auction.House>, RxRaft.RaftResult>;
 
 namespace RxRaft.Domain;
 
 public sealed class TypedCommandTests : IDisposable
 {
     private static readonly ListLot Listing = new("vase", None, TimeSpan.FromDays(1));
-    private static readonly RaftPart<Tally, ICommand<Tally>, RaftResult> Part = new("tally", new Tallies(typeof(Add)));
 
     private static readonly RaftQuery<House, LotId, bool> IsListed =
         new RaftQuery<House, LotId, bool>("is-listed", (house, id) => house.Lots.ContainsKey(id)).ChangedBy((ListLot _, LotId id) => [id]);
@@ -34,12 +29,12 @@ public sealed class TypedCommandTests : IDisposable
     }
 
     [Theory, MemberData(nameof(IsRemote))]
-    public void Part_has_a_client_with_one_type_argument(bool isRemote)
+    public void Second_state_machine_has_a_client_of_its_own(bool isRemote)
     {
         var tally = Connect<Tally>(isRemote);
 
         Assert.Equal(2, cluster.Await(tally.ProposeAsync(new Add(2))));
-        Assert.Equal(5, cluster.Await(cluster[cluster.Nodes[0]].GetPart(Part).ProposeAsync(new Add(3))));
+        Assert.Equal(5, cluster.Await(cluster.GetClient<Tally>(cluster.Nodes[0]).ProposeAsync(new Add(3))));
     }
 
     [Theory, MemberData(nameof(IsRemote))]
@@ -78,16 +73,16 @@ public sealed class TypedCommandTests : IDisposable
     public void Feed_and_keys_of_queries_get_the_typed_result(bool isRemote)
     {
         var house = Connect<House>(isRemote);
-        var (items, values) = (new List<HouseItem.Applied>(), new List<bool>());
-        using var feed = house.ObserveChanges().OfType<HouseItem.Applied>().Subscribe(items.Add);
-        using var observer = house.Observe(IsListed, new(1)).Subscribe(values.Add);
+        var (items, values) = (new List<FeedItem<House>.Applied>(), new List<bool>());
+        using var feed = house.ObserveFeed().OfType<FeedItem<House>.Applied>().Subscribe(items.Add);
+        using var observer = house.Observe(IsListed.For(new(1))).Subscribe(values.Add);
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
         _ = house.ProposeAsync(Listing);
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
         Assert.Equal(Listing, Assert.Single(items).Command);
-        Assert.Equal(new(1), items[0].Result.For(Listing));
+        Assert.True(items[0] is { Command: ListLot, Result: LotId id } && id == new LotId(1));
         Assert.Equal([false, true], values);
     }
 
@@ -95,8 +90,10 @@ public sealed class TypedCommandTests : IDisposable
     public void Keys_that_expect_another_result_than_that_of_their_command_are_refused()
     {
         var wrong = IsListed.ChangedBy((PlaceBid bid, Leading _) => [bid.Lot]);
+        Start(services => services.AddRaft(_ => { }).AddStateMachine(new AuctionHouse()));
+        var house = cluster.GetClient<House>(cluster.Nodes[0]);
 
-        Assert.Contains("Either", Assert.Throws<ArgumentException>(() => Connect<House>(false).Observe(wrong, new(1))).Message);
+        Assert.Contains("Either", Assert.Throws<ArgumentException>(() => house.Observe(wrong.For(new(1)))).Message);
     }
 
     [Theory, MemberData(nameof(IsRemote))]
@@ -122,48 +119,14 @@ public sealed class TypedCommandTests : IDisposable
     [InlineData(typeof(Returning<List<int>>), "(result as returning) has the type List")]
     [InlineData(typeof(Reset), "Reset needs feature level 2, but MaxFeatureLevel is 1")]
     public void Node_checks_each_command_at_its_start(Type command, string message) => Assert.Contains(
-        message, Assert.ThrowsAny<Exception>(() => Start(services => services.AddRaft(_ => { }, new Tallies(command)))).ToString());
-
-    [Fact]
-    public void Command_and_result_are_stored_under_the_name()
-    {
-        var machine = new Tallies(typeof(Add));
-
-        Assert.Equal("""{"add":{"Amount":2}}""", Write(machine.CommandSerializer, new Add(2)));
-        Assert.Equal("""{"add":7}""", Write(machine.ResultSerializer, machine.Apply(new(5), new Add(2), default).Result));
-    }
-
-    [Theory]
-    [InlineData("""{"other":{}}""")]
-    [InlineData("""{"add":{}}""")]
-    [InlineData("""{"add":null}""")]
-    [InlineData("""{"add":{"Amount":1,"More":1}}""")]
-    [InlineData("""{"add":{"Amount":1},"add":{"Amount":1}}""")]
-    [InlineData("{}")]
-    public void Command_is_not_read_with_a_loss(string json) =>
-        Assert.Throws<JsonException>(() => new Tallies(typeof(Add)).CommandSerializer.Deserialize(Encoding.UTF8.GetBytes(json)));
+        message,
+        Assert.ThrowsAny<Exception>(() => Start(services => services.AddRaft(_ => { }).AddStateMachine(new Tallies(command)))).ToString());
 
     [Fact]
     public void Release_can_rename_one_command_and_add_another() => Assert.Empty(RollingUpgradeTest.Run(
-        new WorkloadDefinition<Tally>(new Tallies(typeof(Add)), (_, number, _) => new Add(number)),
-        new WorkloadDefinition<Tally>(new NextTallies(), (random, number, _) => random.NextBool(0.2) ? new Reset() : new Increase(number)))
+        new Workload<Tally>(new Tallies(typeof(Add)), (_, number, _) => new Add(number)),
+        new Workload<Tally>(new NextTallies(), (random, number, _) => random.NextBool(0.2) ? new Reset() : new Increase(number)))
         .UntestedCommands);
-
-    [Fact]
-    public void Command_needs_the_level_of_a_command_inside_it()
-    {
-        IStateMachine<Tally, ICommand<Tally>, RaftResult> machine = new Tallies(typeof(Reset), typeof(Returning<Seq<ICommand<Tally>>>));
-
-        Assert.Equal(1, machine.GetFeatureLevel(new Returning<Seq<ICommand<Tally>>>(Empty)));
-        Assert.Equal(2, machine.GetFeatureLevel(new Returning<Seq<ICommand<Tally>>>(Seq1<ICommand<Tally>>(new Reset()))));
-    }
-
-    private static string Write<T>(ISerializer<T> serializer, T value)
-    {
-        var bytes = new ArrayBufferWriter<byte>();
-        serializer.Serialize(value, bytes);
-        return Encoding.UTF8.GetString(bytes.WrittenSpan);
-    }
 
     private void Start(Action<IServiceCollection> addNode)
     {
@@ -173,10 +136,17 @@ public sealed class TypedCommandTests : IDisposable
 
     private IRaftClient<TState> Connect<TState>(bool isRemote)
     {
-        Start(services => services.AddRaft(_ => { }, new AuctionHouse()).ServeClients(IsListed).AddPart(Part));
-        var web = cluster.AddClient("web", services => services.AddRaftClient(_ => { }, new AuctionHouse()).AddPart(Part));
+        var tallies = new Tallies(typeof(Add));
+        Start(services => services.AddRaft(_ => { }).AddStateMachine(new Listings()).AddStateMachine(tallies).ServeClients());
+        var web = cluster.AddClient(
+            "web", services => services.AddRaftClient(_ => { }).AddStateMachine(new Listings()).AddStateMachine(tallies));
         var getClient = (IServiceProvider services) => services.GetRequiredService<IRaftClient<TState>>();
         return isRemote ? cluster.Invoke(web, getClient) : cluster.Invoke(cluster.Nodes[0], getClient);
+    }
+
+    private sealed class Listings : AuctionHouse
+    {
+        public override IEnumerable<RaftQuery> Queries => [IsListed];
     }
 
     private sealed record Tally(int Sum);
@@ -209,8 +179,10 @@ public sealed class TypedCommandTests : IDisposable
         public (Tally, string?) Apply(Tally tally, ApplyContext context) => (new(0), null);
     }
 
-    private class Tallies(params Type[] commands) : JsonStateMachine<Tally>(commandTypes: commands)
+    private class Tallies(params Type[] commands) : RaftStateMachine<Tally>(commandTypes: commands)
     {
+        public override string Name => "tally";
+
         public override Tally InitialState => new(0);
     }
 

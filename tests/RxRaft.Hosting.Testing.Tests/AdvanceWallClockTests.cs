@@ -17,7 +17,8 @@ public sealed class AdvanceWallClockTests : IDisposable
 
     public AdvanceWallClockTests()
     {
-        var options = SimulatedClusterOptions.Create(3, seed: 1).WithServices((_, services) => services.AddRaft(_ => { }, new Nights()));
+        var options = SimulatedClusterOptions.Create(3, seed: 1)
+            .WithServices((_, services) => services.AddRaft(_ => { }).AddStateMachine(new Nights()));
         cluster = new(options, new HistoricalScheduler(Start));
         cluster.Start().RunFor(10 * Second);
     }
@@ -32,7 +33,7 @@ public sealed class AdvanceWallClockTests : IDisposable
         var nights = Enumerable.Range(0, 7).Select(_ =>
         {
             Skip(Day);
-            return cluster.Await(cluster.GetNode<int, int, int>(S1).ReadStateAsync());
+            return cluster.Await(cluster.GetPlainNode<int, int, int>(S1).ReadStateAsync());
         });
 
         Assert.Equal(Enumerable.Range(1, 7), nights);
@@ -102,11 +103,11 @@ public sealed class AdvanceWallClockTests : IDisposable
     }
 
     /// <summary>Counts how often it has been 3 o'clock.</summary>
-    private sealed class Nights : JsonStateMachine<int, int, int>
+    private sealed class Nights : PlainStateMachine<int, int, int>
     {
         public override int InitialState => 0;
 
-        public override Option<Timer<int>> GetNextTimer(int nights) => At(Start.AddDays(nights).AddHours(3), nights + 1);
+        public override RaftTimer<int>? GetNextTimer(int nights) => At(Start.AddDays(nights).AddHours(3), nights + 1);
 
         public override (int State, int Result) Apply(int nights, int next, ApplyContext context) => (Math.Max(nights, next), 0);
     }

@@ -69,7 +69,7 @@ public sealed class ServiceLifetimeTests
         var shared = new TaskCompletionSource();
         using var test = new ServiceCluster(RunEverything, RunEverything, nodes: 1);
         test.Run(2.5);
-        var pending = test.Cluster.Invoke(S1, services => services.GetRequiredService<RaftNode<int, int, int>>().ProposeAsync(1));
+        var pending = test.Cluster.Invoke(S1, services => services.GetPlainNode<int, int, int>().ProposeAsync(1));
         Assert.Equal(["interval", "periodic", "state", "timer"], test.Texts.Distinct().Order());
         test.Notes.Clear();
 
@@ -88,10 +88,10 @@ public sealed class ServiceLifetimeTests
         {
             Observable.Interval(Second, service.Scheduler).Subscribe(_ => service.Note("interval"));
             service.Node.States.Finally(() => service.Note("states ended")).Subscribe(_ => service.Note("state"));
-            service.Node.Leadership.Finally(() => service.Note("leadership ended")).Subscribe();
+            service.Node.Node.Leadership.Finally(() => service.Note("leadership ended")).Subscribe();
             service.Time.CreateTimer(_ => service.Note("timer"), null, Second, Second);
             service.Stop.Register(() => service.Note("cancelled"));
-            return Task.WhenAll(Tick(), Wait(service.Sleep(10)), Wait(shared.Task), Wait(service.Node.Completion));
+            return Task.WhenAll(Tick(), Wait(service.Sleep(10)), Wait(shared.Task), Wait(service.Node.Node.Completion));
 
             async Task Tick()
             {

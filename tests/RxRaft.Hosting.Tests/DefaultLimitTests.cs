@@ -4,9 +4,8 @@ using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Threading.Tasks;
-using RxRaft.Hosting.Parts;
 using RxRaft.Testing;
-using Item = RxRaft.FeedItem<int, int, int>;
+using Item = RxRaft.FeedItem<int>;
 
 namespace RxRaft.Hosting;
 
@@ -17,8 +16,7 @@ public sealed class DefaultLimitTests : IDisposable
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     /// <summary>As many as a cluster may have.</summary>
-    private static readonly RaftPart<string, string, string>[] AllParts =
-        [.. Enumerable.Range(0, 16).Select(number => new RaftPart<string, string, string>($"part-{number}", new Notes()))];
+    private static readonly IStore[] Stores = CreateStores<int>(count: 16);
 
     private readonly HistoricalScheduler scheduler = new();
     private readonly SimulatedCluster cluster;
@@ -29,20 +27,20 @@ public sealed class DefaultLimitTests : IDisposable
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Counter()) with
         {
             CheckDeterminism = false,
-            CustomizeNode = node => node with { Parts = AllParts },
+            CustomizeNode = node => node with { StateMachines = [.. node.StateMachines, .. Stores.Cast<RaftStateMachine>()] },
         };
         cluster = new SimulatedCluster(options, scheduler).Start();
         cluster.RunFor(5 * Second);
     }
 
-    private RaftNode<int, int, int> Leader => cluster.GetNode<int, int, int>(cluster.Leader!.Value);
+    private PlainNode<int, int, int> Leader => cluster.GetPlainNode<int, int, int>(cluster.Leader!.Value);
 
     public void Dispose() => cluster.Dispose();
 
     [Fact]
-    public void Sixteen_parts_survive_snapshots_and_a_restart_of_all_nodes()
+    public void Sixteen_named_state_machines_survive_snapshots_and_a_restart_of_all_nodes()
     {
-        foreach (var part in AllParts) cluster.Await(Leader.GetPart(part).ProposeAsync(part.Name));
+        foreach (var store in Stores) cluster.Await(store.WriteAsync(Leader.Node, store.Name));
         cluster.RunFor(Second);
 
         foreach (var node in cluster.Nodes)
@@ -53,18 +51,17 @@ public sealed class DefaultLimitTests : IDisposable
             cluster.RunFor(5 * Second);
         }
 
-        Assert.All(AllParts, part => Assert.Equal(part.Name, cluster.Await(Leader.GetPart(part).ReadAsync(notes => notes))));
+        Assert.All(Stores, store => Assert.Equal(store.Name, cluster.Await(store.ReadAsync(Leader.Node))));
     }
 
     [Fact]
     public void Command_may_have_1_MiB()
     {
-        var notes = Leader.GetPart(AllParts[0]);
         var text = new string('x', (1 << 20) - 2);      // JSON adds two quotes
 
-        Assert.Equal(text, cluster.Await(notes.ProposeAsync(text)));
+        Assert.Equal(text, cluster.Await(Stores[0].WriteAsync(Leader.Node, text)));
 
-        var failure = Assert.Throws<RaftRequestException>(() => cluster.Await(notes.ProposeAsync($"{text}x")));
+        var failure = Assert.Throws<RaftRequestException>(() => cluster.Await(Stores[0].WriteAsync(Leader.Node, $"{text}x")));
         Assert.Equal(RejectionCause.TooLarge, failure.Cause);
     }
 
@@ -75,7 +72,7 @@ public sealed class DefaultLimitTests : IDisposable
         var (node, current) = (Leader, 0);
         var sum = new RaftQuery<int, int, int>("sum", (state, argument) => state + argument);
         foreach (var argument in Enumerable.Range(0, 200_001))
-            node.Observe(sum, argument).Subscribe(value => current += value - argument, errors.Add);
+            node.Observe(sum.For(argument)).Subscribe(value => current += value - argument, errors.Add);
 
         cluster.Await(node.ProposeAsync(1));
         cluster.RunFor(Second);
@@ -89,7 +86,7 @@ public sealed class DefaultLimitTests : IDisposable
     {
         var (node, received) = (Leader, 0);
         for (var subscriber = 0; subscriber <= 10_000; subscriber++)
-            node.ObserveChanges().Subscribe(item => received += item is Item.Applied ? 1 : 0, errors.Add);
+            node.ObserveFeed().Subscribe(item => received += item is Item.Applied ? 1 : 0, errors.Add);
         cluster.RunFor(Second);
 
         cluster.Await(node.ProposeAsync(1));
@@ -103,12 +100,12 @@ public sealed class DefaultLimitTests : IDisposable
     [Trait(Category.Name, Category.Slow)]
     public void Feed_keeps_250000_small_commands()
     {
-        var start = cluster.Await(Leader.ObserveChanges().FirstAsync().ToTask()).Position;
+        var start = cluster.Await(Leader.ObserveFeed().FirstAsync().ToTask()).Position;
         cluster.Await(Leader.ProposeInOrder(Observable.Repeat(1, 250_000), bufferSize: 250_000).ToTask());
 
-        var items = Leader.ObserveChanges(start, allowReset: false).OfType<Item.Applied>();
+        var items = Leader.ObserveFeed(start, allowReset: false).OfType<Item.Applied>();
 
-        Assert.Equal(250_000, cluster.Await(items.ElementAt(249_999).ToTask()).Result);
+        Assert.Equal(250_000, cluster.Await(items.ElementAt(249_999).ToTask()).Result as int?);
     }
 
     [Fact]
@@ -153,6 +150,32 @@ public sealed class DefaultLimitTests : IDisposable
         Assert.Equal(16_384, cluster.Await(reads).Length);
     }
 
+    // Each state machine needs a type of state of its own.
+    private static IStore[] CreateStores<TTag>(int count) =>
+        count == 0 ? [] : [new Store<TTag> { GivenName = $"store-{count}" }, .. CreateStores<TTag[]>(count - 1)];
+
     private void AssertOneRefusal(RejectionCause cause) =>
         Assert.Equal(cause, Assert.IsType<RaftRequestException>(Assert.Single(errors)).Cause);
+
+    private interface IStore
+    {
+        string Name { get; }
+
+        Task<string> WriteAsync(RaftNode node, string text);
+
+        Task<string> ReadAsync(RaftNode node);
+    }
+
+    private sealed record Text<TTag>(string Value);
+
+    private sealed class Store<TTag> : PlainStateMachine<Text<TTag>, string, string>, IStore
+    {
+        public override Text<TTag> InitialState => new("");
+
+        public override (Text<TTag> State, string Result) Apply(Text<TTag> state, string text, ApplyContext context) => (new(text), text);
+
+        public Task<string> WriteAsync(RaftNode node, string text) => node.GetClient<Text<TTag>>().ProposeAsync(Wrap(text));
+
+        public Task<string> ReadAsync(RaftNode node) => node.Machines.Get<Text<TTag>>().ReadAsync(state => state.Value);
+    }
 }

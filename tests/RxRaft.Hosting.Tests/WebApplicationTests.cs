@@ -57,7 +57,7 @@ public sealed class WebApplicationTests
     {
         var (id, program) = (new NodeId(1), new SlowToRestore());
         using var restore = program.Restore;
-        await using var hosts = new WebHosts((services, raft) => services.AddRaft(raft, program));
+        await using var hosts = new WebHosts((services, raft) => services.AddRaft(raft).AddStateMachine(program));
         var data = $"DataDirectory={hosts.GetPath(id)}";
         foreach (var node in hosts.Ids) await hosts.Start(node, node == id ? [data] : []);
         await hosts.GetListNode(id).ProposeAsync("a");
@@ -103,7 +103,7 @@ public sealed class WebApplicationTests
         await hosts.StartAll("RequestTimeout=00:00:00.3", "Health:ReadTimeout=00:00:00.2");
         var leader = await hosts.WaitForLeader();
         var node = hosts.GetListNode(hosts.Ids.First(id => id != leader));
-        using var observer = node.UnguardedAppliedStates.Subscribe(_ => work.Run());
+        using var observer = node.Node.Machines.Get<Arr<string>>().UnguardedAppliedStates.Subscribe(_ => work.Run());
         try
         {
             _ = hosts.GetListNode(leader).ProposeAsync("a");
@@ -116,7 +116,7 @@ public sealed class WebApplicationTests
                 Assert.Matches($@"the state machine of {node.Id} has applied #\d+, but #\d+ is committed", failure.Message);
             }
 
-            Assert.DoesNotContain("b", node.ReadStale().State);
+            Assert.DoesNotContain("b", node.LatestState.State);
         }
         finally
         {
@@ -126,9 +126,9 @@ public sealed class WebApplicationTests
         await hosts.WaitUntilReady(node.Id);
     }
 
-    private static WebHosts CreateHosts() => new((services, raft) => services.AddRaft(raft, ListStateMachine.Instance));
+    private static WebHosts CreateHosts() => new((services, raft) => services.AddRaft(raft).AddStateMachine(ListStateMachine.Instance));
 
-    private sealed class SlowToRestore : IStateMachine<Arr<string>, string, int>, ISerializer<Arr<string>>
+    private sealed class SlowToRestore : PlainStateMachine<Arr<string>, string, int>, ISerializer<Arr<string>>
     {
         private static readonly ListStateMachine List = ListStateMachine.Instance;
 
@@ -136,23 +136,23 @@ public sealed class WebApplicationTests
 
         public bool IsSlow { get; set; }
 
-        public Arr<string> InitialState => List.InitialState;
+        public override Arr<string> InitialState => List.InitialState;
 
-        public ISerializer<Arr<string>> StateSerializer => this;
+        public override ISerializer<Arr<string>> StateFormat => this;
 
-        public ISerializer<string> CommandSerializer => List.CommandSerializer;
+        public override ISerializer<string> CommandFormat => List.CommandFormat;
 
-        public ISerializer<int> ResultSerializer => List.ResultSerializer;
+        public override ISerializer<int> ResultFormat => List.ResultFormat;
 
-        public (Arr<string> State, int Result) Apply(Arr<string> state, string command, ApplyContext context) =>
+        public override (Arr<string> State, int Result) Apply(Arr<string> state, string command, ApplyContext context) =>
             List.Apply(state, command, context);
 
-        public void Serialize(Arr<string> value, IBufferWriter<byte> writer) => List.StateSerializer.Serialize(value, writer);
+        public void Serialize(Arr<string> value, IBufferWriter<byte> writer) => List.StateFormat.Serialize(value, writer);
 
         public Arr<string> Deserialize(ReadOnlyMemory<byte> bytes)
         {
             if (IsSlow && !bytes.IsEmpty) Restore.Run();
-            return List.StateSerializer.Deserialize(bytes);
+            return List.StateFormat.Deserialize(bytes);
         }
     }
 }

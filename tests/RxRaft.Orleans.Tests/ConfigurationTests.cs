@@ -64,7 +64,7 @@ public sealed class ConfigurationTests : IAsyncLifetime
         await cluster.StartSiloAsync("voter");
         var state = await LocalCluster.GetTables(await cluster.StartSiloAsync("silo")).ReadStateAsync();
 
-        var silos = OrleansPart.Definition.Describe(state, default).First();
+        var silos = OrleansStateMachine.Instance.Describe(state, default).First();
 
         Assert.Equal([("silo", "Active", ""), ("voter", "Active", "S1")], silos.Rows.Select(row => (row[1], row[3], row[4])));
     }

@@ -117,7 +117,7 @@ public sealed class OutageTests : IAsyncLifetime
         var second = cluster.CreateSilo(
             "voter", [.. all, $"DataDirectory={cluster.DataDirectory}.second", "RequestTimeout=00:00:01", "StartTimeout=00:00:04"]);
         await Assert.ThrowsAsync<TimeoutException>(() => second.StartAsync());
-        await second.Services.GetRequiredService<RaftNode>().DisposeAsync();
+        await second.Services.GetNode().DisposeAsync();
         Assert.Equal(SiloStatus.Active, await GetStatusAsync());
 
         await cluster.StartSiloAsync("voter", all);

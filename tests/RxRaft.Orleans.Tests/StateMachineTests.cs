@@ -18,12 +18,12 @@ public sealed class StateMachineTests
     [Trait(Category.Name, Category.Slow)]
     public void All_nodes_agree_whatever_fails(ulong seed)
     {
-        var workload = new WorkloadDefinition<OrleansState, OrleansCommand, Answer<bool>>(new OrleansStateMachine(), CreateCommand)
+        var workload = new Workload<OrleansState>(new OrleansStateMachine(), CreateCommand)
         {
-            QueryFor = command => command == Read ? new Func<OrleansState, Answer<bool>>(state => new(state.Revision, false)) : null,
+            QueryFor = command => Read.Equals(command) ? new Func<OrleansState, Answer<bool>>(state => new(state.Revision, false)) : null,
         };
 
-        var failure = new WorkloadSwarm<OrleansState, OrleansCommand, Answer<bool>>(workload).Run(seed).Failure;
+        var failure = new WorkloadSwarm<OrleansState>(workload).Run(seed).Failure;
 
         Assert.True(failure is null, $"seed {seed}: {failure}");
     }
@@ -38,7 +38,7 @@ public sealed class StateMachineTests
         var leader = cluster.Leader!.Value;
 
         var inserts = cluster.RunningNodes.Where(node => node != leader).Select(node => cluster
-            .GetNode<OrleansState, OrleansCommand, Answer<bool>>(node)
+            .GetClient<OrleansState>(node)
             .ProposeAsync(new WriteSilo("c", MembershipTableTests.CreateEntry((int)node.Value).ToRow(), null, 1, "0"))).ToList();
         cluster.PowerOff(leader);
 

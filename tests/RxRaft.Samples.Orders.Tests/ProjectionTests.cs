@@ -1,5 +1,4 @@
 using RxRaft;
-using ShopItem = RxRaft.FeedItem<Orders.Book, RxRaft.ICommand<Orders.Book>, RxRaft.RaftResult>;
 
 namespace Orders;
 
@@ -9,10 +8,15 @@ public sealed class ProjectionTests
     public async Task Command_whose_result_is_missing_is_passed_by_a_reset()
     {
         var (before, at) = (FeedPosition.Parse("1-1-1"), FeedPosition.Parse("1-1-2"));
-        ShopItem missing = new ShopItem.Applied(at, new Pay(Guid.Empty), default) { MissingResultReason = "it cannot be read" };
-        ShopItem reset = new ShopItem.Reset(at, new Shop().InitialState, ResetCause.Start);
+        FeedItem<Book> missing = new FeedItem<Book>.Applied
+        {
+            Position = at,
+            Command = new Pay(Guid.Empty),
+            MissingResultReason = "it cannot be read",
+        };
+        FeedItem<Book> reset = new FeedItem<Book>.Reset { Position = at, State = new Shop().InitialState };
         using var projection = new Projection(":memory:");
-        projection.Apply(new ShopItem.CaughtUp(before));
+        projection.Apply(new FeedItem<Book>.CaughtUp { Position = before });
 
         await projection.FollowAsync(after => AsyncEnumerable.Repeat(after == before ? missing : reset, 1));
 

@@ -6,7 +6,6 @@ using Microsoft.Reactive.Testing;
 using RxRaft;
 using RxRaft.Hosting;
 using RxRaft.Testing;
-using ShopItem = RxRaft.FeedItem<Orders.Book, RxRaft.ICommand<Orders.Book>, RxRaft.RaftResult>;
 
 namespace Orders;
 
@@ -29,7 +28,9 @@ public sealed class ShopTests : IDisposable
 
     private NodeId Leader => cluster.AwaitLeader();
 
-    private Status Status => GetNode(Leader).ReadStale().State.Orders[Id].Status;
+    private Book Book => cluster.Await(GetClient(Leader).ReadStaleStateAsync()).State;
+
+    private Status Status => Book.Orders[Id].Status;
 
     public void Dispose() => cluster.Dispose();
 
@@ -48,9 +49,9 @@ public sealed class ShopTests : IDisposable
     [Fact]
     public void Order_from_a_snapshot_without_addresses_gets_the_default_one()
     {
-        var (serializer, snapshot) = (new Shop().StateSerializer, new ArrayBufferWriter<byte>());
+        var (serializer, snapshot) = (new SystemTextJsonSerializer<Book>(), new ArrayBufferWriter<byte>());
         Propose(new Place(Id, "tea", 10 * Second, "a@example.org"));
-        serializer.Serialize(GetNode(Leader).ReadStale().State, snapshot);
+        serializer.Serialize(Book, snapshot);
         var earlier = Encoding.UTF8.GetString(snapshot.WrittenSpan).Replace(",\"Email\":\"a@example.org\"", "", StringComparison.Ordinal);
 
         Assert.Equal(Place.DefaultEmail, serializer.Deserialize(Encoding.UTF8.GetBytes(earlier)).Orders[Id].Email);
@@ -93,7 +94,7 @@ public sealed class ShopTests : IDisposable
         cluster.RunFor(10 * Second);
 
         Assert.Equal([Status.Unpaid, Status.Expired], mailServer.Mails.Values.Select(mail => mail.Status));
-        Assert.Empty(GetNode(Leader).ReadStale().State.Unsent.Items);
+        Assert.Empty(Book.Unsent.Items);
     }
 
     [Fact]
@@ -112,25 +113,25 @@ public sealed class ShopTests : IDisposable
     public void Projection_continues_at_another_node_after_its_stored_position()
     {
         var file = Path.GetTempFileName();
-        var (first, items) = (Leader, new List<ShopItem>());
+        var (first, items) = (Leader, new List<FeedItem<Book>>());
         using (var projection = new Projection(file))
-        using (GetNode(first).ObserveChanges().Subscribe(projection.Apply))
+        using (GetClient(first).ObserveFeed().Subscribe(projection.Apply))
             Propose(new Place(Id, "tea", Second));
         cluster.RunFor(2 * Second);
 
         using (var projection = new Projection(file))
-        using (GetNode(cluster.Nodes.First(node => node != first)).ObserveChanges(after: projection.Position).Subscribe(items.Add))
+        using (GetClient(cluster.Nodes.First(node => node != first)).ObserveFeed(after: projection.Position).Subscribe(items.Add))
             cluster.RunFor(Second);
         File.Delete(file);
 
-        Assert.DoesNotContain(items, item => item is ShopItem.Reset);
-        var changed = items.OfType<ShopItem.Applied>().Select(item => Shop.FindChanged(item.Result)).OfType<Order>();
+        Assert.DoesNotContain(items, item => item is FeedItem<Book>.Reset);
+        var changed = items.OfType<FeedItem<Book>.Applied>().Select(item => Shop.FindChanged(item.Result)).OfType<Order>();
         Assert.Equal([Status.Expired], changed.Select(order => order.Status));
     }
 
-    private RaftNode<Book> GetNode(NodeId node) => cluster.GetNode<Book>(node);
+    private IRaftClient<Book> GetClient(NodeId node) => cluster.GetClient<Book>(node);
 
-    private void Propose(ICommand<Book> command) => cluster.Await(GetNode(Leader).ProposeAsync(command), 5 * Second);
+    private void Propose(ICommand<Book> command) => cluster.Await(GetClient(Leader).ProposeAsync(command), 5 * Second);
 
     private sealed class MailServer : IOutboxHandler<Mail>
     {

@@ -1,7 +1,7 @@
 namespace RxRaft.TestSupport;
 
 /// <summary>Adds each command to its state, and returns the sum.</summary>
-public sealed class Counter : JsonStateMachine<int, int, int>
+public sealed class Counter : PlainStateMachine<int, int, int>
 {
     public override int InitialState => 0;
 

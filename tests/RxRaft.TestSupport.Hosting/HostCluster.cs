@@ -148,7 +148,7 @@ public class HostCluster : IAsyncDisposable
     public IHost GetHost(NodeId id) => nodes[id];
 
     /// <summary>Returns a service from the host of a node. Default: S1.</summary>
-    public T GetService<T>(NodeId? id = null) where T : notnull => nodes[id ?? S1].Services.GetRequiredService<T>();
+    public T GetService<T>(NodeId? id = null) where T : notnull => nodes[id ?? S1].Services.Resolve<T>();
 
     public RaftNode GetNode(NodeId? id = null) => GetService<RaftNode>(id);
 
@@ -166,7 +166,7 @@ public class HostCluster : IAsyncDisposable
     public async Task<NodeId> WaitForLeader(params NodeId[] stopped)
     {
         var running = Nodes.Except(stopped).ToList();
-        var agreed = await running.Select(id => GetService<IObservable<Leadership>>(id)).CombineLatest()
+        var agreed = await running.Select(id => GetService<IRaftNode>(id).Leadership).CombineLatest()
             .Where(all => all.Distinct().Count() == 1 && all[0].Leader is { } leader && running.Contains(leader))
             .FirstAsync().Timeout(MaxWait).ToTask(ContinuationScheduler);
         return agreed[0].Leader!.Value;

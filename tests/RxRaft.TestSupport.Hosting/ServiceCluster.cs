@@ -27,7 +27,7 @@ public sealed class ServiceCluster : VirtualCluster
         void Register(NodeId node, IServiceCollection services)
         {
             register?.Invoke(services);
-            var raft = services.AddRaft(_ => { }, new Counter());
+            var raft = services.AddRaft(_ => { }).AddStateMachine(new Counter());
             if (leader is not null)
                 raft.AddLeaderService<LeaderWork>().Services
                     .AddScoped(provider => new LeaderWork(stop => leader(new(this, node, provider, stop))));
@@ -71,7 +71,7 @@ public sealed record ServiceContext(ServiceCluster Test, NodeId Id, IServiceProv
 
     public IScheduler Scheduler { get; } = Services.GetRequiredService<IScheduler>();
 
-    public RaftNode<int, int, int> Node => Services.GetRequiredService<RaftNode<int, int, int>>();
+    public PlainNode<int, int, int> Node => Services.GetPlainNode<int, int, int>();
 
     public Task Sleep(double seconds)
     {

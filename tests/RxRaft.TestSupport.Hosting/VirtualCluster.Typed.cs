@@ -12,36 +12,32 @@ public class VirtualCluster<TState, TCommand, TResult> : VirtualCluster
     /// <summary>Starts the initial members without hosts, and waits for nothing. All nodes must apply the same states.</summary>
     /// <param name="stateComparer">By default the states are compared by value.</param>
     public VirtualCluster(
-        SimulatedClusterOptions options, IStateMachine<TState, TCommand, TResult> stateMachine,
-        IEqualityComparer<TState>? stateComparer = null, TestScheduler? scheduler = null) : base(scheduler)
-    {
-        Cluster = new StateMachineCluster<TState, TCommand, TResult>(AddConfigureNode(options), stateMachine, Scheduler, stateComparer)
-            .Cluster;
-        foreach (var member in options.Configuration.Members) Cluster.Restart(member);
-    }
+        SimulatedClusterOptions options, PlainStateMachine<TState, TCommand, TResult> stateMachine,
+        IEqualityComparer<TState>? stateComparer = null, TestScheduler? scheduler = null) : base(scheduler) =>
+        Start(options, stateMachine, stateComparer);
 
     /// <summary>For a derived class with hosted nodes, which calls <see cref="VirtualCluster.Create"/>.</summary>
     protected VirtualCluster() { }
 
-    public RaftNode<TState, TCommand, TResult> LeaderNode => this[Leader];
+    public PlainNode<TState, TCommand, TResult> LeaderNode => this[Leader];
 
-    public RaftNode<TState, TCommand, TResult> FollowerNode => this[Follower];
+    public PlainNode<TState, TCommand, TResult> FollowerNode => this[Follower];
 
-    public IReadOnlyList<RaftNode<TState, TCommand, TResult>> FollowerNodes => [.. Followers.Select(node => this[node])];
+    public IReadOnlyList<PlainNode<TState, TCommand, TResult>> FollowerNodes => [.. Followers.Select(node => this[node])];
 
-    public IReadOnlyList<RaftNode<TState, TCommand, TResult>> RunningNodes => [.. Cluster.RunningNodes.Select(node => this[node])];
+    public IReadOnlyList<PlainNode<TState, TCommand, TResult>> RunningNodes => [.. Cluster.RunningNodes.Select(node => this[node])];
 
     /// <summary>The nodes that run, and then each node at its start.</summary>
-    public IObservable<RaftNode<TState, TCommand, TResult>> StartedNodes =>
+    public IObservable<PlainNode<TState, TCommand, TResult>> StartedNodes =>
         Cluster.Events.OfType<SimulationEvent.Started>().Select(started => this[started.Node]).StartWith(RunningNodes);
 
-    public RaftNode<TState, TCommand, TResult> this[NodeId node] => Cluster.GetNode<TState, TCommand, TResult>(node);
+    public PlainNode<TState, TCommand, TResult> this[NodeId node] => Cluster.GetPlainNode<TState, TCommand, TResult>(node);
 
-    public RaftNode<TState, TCommand, TResult> this[ulong node] => this[new NodeId(node)];
+    public PlainNode<TState, TCommand, TResult> this[ulong node] => this[new NodeId(node)];
 
     /// <summary>Starts a node without a host, after a crash if it runs.</summary>
     /// <param name="version">By default it keeps its state machine.</param>
-    public RaftNode<TState, TCommand, TResult> Start(NodeId node, IStateMachine<TState, TCommand, TResult>? version = null)
+    public PlainNode<TState, TCommand, TResult> Start(NodeId node, PlainStateMachine<TState, TCommand, TResult>? version = null)
     {
         if (Cluster.IsRunning(node)) Cluster.PowerOff(node);
         if (version is not null) Cluster.SetStateMachine(node, version);
@@ -51,7 +47,7 @@ public class VirtualCluster<TState, TCommand, TResult> : VirtualCluster
 
     /// <summary>Restarts nodes without hosts all at once with another version, and gives them the time for an election.</summary>
     /// <param name="nodes">By default all.</param>
-    public void Deploy(IStateMachine<TState, TCommand, TResult> version, params IReadOnlyList<NodeId> nodes)
+    public void Deploy(PlainStateMachine<TState, TCommand, TResult> version, params IReadOnlyList<NodeId> nodes)
     {
         foreach (var node in nodes is [] ? Cluster.Nodes : nodes) Start(node, version);
         Advance(6);

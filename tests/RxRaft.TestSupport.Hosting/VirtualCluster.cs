@@ -94,7 +94,7 @@ public class VirtualCluster : IDisposable
     {
         return process is NodeId node ? Cluster.Invoke(node, Run) : Cluster.Invoke((SimulatedClient)process, Run);
 
-        T Run(IServiceProvider services) => call(services.GetRequiredService<TService>());
+        T Run(IServiceProvider services) => call(services.Resolve<TService>());
     }
 
     /// <summary>Calls a service, and advances time until the call has ended.</summary>
@@ -169,6 +169,14 @@ public class VirtualCluster : IDisposable
             if (programs.TryGetValue(node, out var deployed)) deployed(services);
             else program(node, services);
         }
+    }
+
+    /// <summary>Starts the initial members without hosts, and waits for nothing. All nodes must apply the same states.</summary>
+    protected void Start<TState>(
+        SimulatedClusterOptions options, RaftStateMachine<TState> stateMachine, IEqualityComparer<TState>? stateComparer = null)
+    {
+        Cluster = new StateMachineCluster<TState>(AddConfigureNode(options), stateMachine, Scheduler, stateComparer).Cluster;
+        foreach (var member in options.Configuration.Members) Cluster.Restart(member);
     }
 
     private protected SimulatedClusterOptions AddConfigureNode(SimulatedClusterOptions options) =>

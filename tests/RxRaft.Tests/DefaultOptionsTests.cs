@@ -51,12 +51,12 @@ public sealed class DefaultOptionsTests
         Assert.Equal(ProtocolOptions.Default, options.Protocol);
     }
 
-    private RaftNode<Arr<string>, string, int>[] Start(ClusterConfiguration cluster, int runningCount)
+    private PlainNode<Arr<string>, string, int>[] Start(ClusterConfiguration cluster, int runningCount)
     {
         var network = new InMemoryNetwork(cluster);
         return
         [
-            .. cluster.Members.Take(runningCount).Select(id => RaftNode.Start(new()
+            .. cluster.Members.Take(runningCount).Select(id => new PlainNode<Arr<string>, string, int>(RaftNode.Start(new()
             {
                 Id = id,
                 InitialConfiguration = cluster,
@@ -64,7 +64,7 @@ public sealed class DefaultOptionsTests
                 Storage = new InMemoryStorage(),
                 Protocol = ProtocolOptions.Default with { Seed = 1 },
                 Scheduler = scheduler,
-            }, ListStateMachine.Instance)),
+            }, ListStateMachine.Instance))),
         ];
     }
 

@@ -15,7 +15,7 @@ public sealed class NodeStatusTests
         cluster.Advance(0.06);
         var before = leader.Status.LastIndex;
 
-        cluster.Isolate(isolated);
+        cluster.Isolate(isolated.Node);
         cluster.Await(leader.ProposeAsync("b"));
         cluster.Advance(0.06);
 
@@ -24,7 +24,7 @@ public sealed class NodeStatusTests
         {
             Id = leader.Id,
             Role = NodeRole.Leader,
-            Term = leader.GetState().CurrentTerm,
+            Term = leader.Node.GetState().CurrentTerm,
             Leader = leader.Id,
             Membership = ClusterConfiguration.Of(1, 2, 3),
             IsVoter = true,
@@ -51,7 +51,7 @@ public sealed class NodeStatusTests
         cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
         cluster.Advance(0.06);
 
-        cluster.HangStorage(follower);
+        cluster.HangStorage(follower.Node);
         cluster.Await(cluster.LeaderNode.ProposeAsync("b"));
         cluster.Advance(0.06);
 
@@ -68,7 +68,7 @@ public sealed class NodeStatusTests
         cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
         cluster.Advance(0.06);
 
-        cluster.Await(cluster.LeaderNode.Operators.TryTakeSnapshot());
+        cluster.Await(cluster.LeaderNode.Node.Operators.TryTakeSnapshot());
 
         var status = cluster.LeaderNode.Status;
         Assert.Equal((status.LastIndex, status.LastIndex), (status.SnapshotIndex, status.FirstIndex));
@@ -88,7 +88,7 @@ public sealed class NodeStatusTests
         var cluster = ListNodes.StartWithLeader();
         var statuses = new List<NodeStatus>();
         cluster.Advance(0.2);
-        using var subscription = cluster.LeaderNode.StatusChanges.Subscribe(statuses.Add);
+        using var subscription = cluster.LeaderNode.Node.StatusChanges.Subscribe(statuses.Add);
 
         cluster.Advance(0.5);
         Assert.Equal([cluster.LeaderNode.Status], statuses);

@@ -17,16 +17,16 @@ public sealed class RaftNodeFailureTests
         var cluster = ListNodes.StartWithLeader();
         cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
         var leader = cluster.LeaderNode;
-        var index = leader.State.Log.LastIndex.Next;
+        var index = leader.Node.State.Log.LastIndex.Next;
 
         var proposal = leader.ProposeAsync(command);
 
         Assert.Equal(
             $"{leader.Id} has stopped applying, but still votes and replicates: it cannot apply the entry at {index}. "
             + $"Remove the cause and restart it. InsufficientMemoryException: {command} (command: {command})",
-            WaitForAlarm(cluster, leader));
+            WaitForAlarm(cluster, leader.Node));
         Assert.Equal(RequestFailure.Unknown, cluster.AwaitFailure<RaftRequestException>(proposal).Failure);
-        Assert.False(leader.Completion.IsCompleted);
+        Assert.False(leader.Node.Completion.IsCompleted);
     }
 
     [Theory]
@@ -36,12 +36,12 @@ public sealed class RaftNodeFailureTests
     {
         var cluster = ListNodes.StartWithLeader();
         cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
-        var last = cluster.LeaderNode.State.LastLog;
+        var last = cluster.LeaderNode.Node.State.LastLog;
 
         Assert.Equal(command, cluster.AwaitFailure<ArgumentException>(cluster.LeaderNode.ProposeAsync(command)).InnerException!.Message);
         Assert.Equal(command, cluster.AwaitFailure<ArgumentException>(cluster.LeaderNode.TryProposeAsync(command)).InnerException!.Message);
 
-        Assert.Equal(last, cluster.LeaderNode.State.LastLog);
+        Assert.Equal(last, cluster.LeaderNode.Node.State.LastLog);
         Assert.Equal(2, cluster.Await(cluster.LeaderNode.ProposeAsync("b")));
     }
 
@@ -56,7 +56,7 @@ public sealed class RaftNodeFailureTests
         _ = leader.ProposeAsync(ListStateMachine.InapplicableCommand);
 
         Assert.Equal(2, cluster.Await(proposal));
-        WaitForAlarm(cluster, leader);
+        WaitForAlarm(cluster, leader.Node);
         Assert.Equal(["a", "b", ListStateMachine.InapplicableCommand], cluster.GetLoggedCommands(leader.Id));
     }
 
@@ -65,11 +65,12 @@ public sealed class RaftNodeFailureTests
     {
         var cluster = ListNodes.StartWithLeader();
         _ = cluster.LeaderNode.ProposeAsync(ListStateMachine.InapplicableCommand);
-        cluster.RunUntil(() => cluster.RunningNodes.All(node => node.State.HasAlarm(AlarmKind.ApplyStopped)), "all nodes have stopped");
+        cluster.RunUntil(
+            () => cluster.RunningNodes.All(node => node.Node.State.HasAlarm(AlarmKind.ApplyStopped)), "all nodes have stopped");
 
         foreach (var node in cluster.RunningNodes)
         {
-            node.StopImmediately();
+            node.Node.StopImmediately();
             cluster.Start(node.Id, new ListStateMachine { AppliesAllCommands = true });
         }
 
@@ -86,10 +87,11 @@ public sealed class RaftNodeFailureTests
         cluster.Await(leader.ProposeAsync(ListStateMachine.CommandThatPreventsSnapshots));
         foreach (var n in Enumerable.Range(0, 5)) _ = leader.ProposeAsync($"{n}");
 
-        cluster.RunUntil(() => !leader.State.Alarms.IsEmpty, "an alarm");
+        cluster.RunUntil(() => !leader.Node.State.Alarms.IsEmpty, "an alarm");
 
         Assert.Matches(
-            $"the state at T1#[0-9]+ cannot be written: {ListStateMachine.CommandThatPreventsSnapshots}", leader.State.Alarms[0].Message);
+            $"the state at T1#[0-9]+ cannot be written: {ListStateMachine.CommandThatPreventsSnapshots}",
+            leader.Node.State.Alarms[0].Message);
         Assert.Equal(7, cluster.Await(leader.ProposeAsync("more")));
         // the log was not compacted
         Assert.Equal(ListStateMachine.CommandThatPreventsSnapshots, cluster.GetLoggedCommands(leader.Id)[0]);
@@ -101,14 +103,15 @@ public sealed class RaftNodeFailureTests
         var cluster = ListNodes.StartWithLeader(SnapshotEveryFiveEntries);
         cluster.Await(Task.WhenAll(Enumerable.Range(0, 20).Select(n => cluster.LeaderNode.ProposeAsync($"{n}"))));
         var node = cluster.LeaderNode;
-        cluster.RunUntil(() => node.State.Snapshot.LastIncluded.Index > LogIndex.Zero, "a snapshot was taken");
+        cluster.RunUntil(() => node.Node.State.Snapshot.LastIncluded.Index > LogIndex.Zero, "a snapshot was taken");
         cluster.Advance(0.1);
-        node.StopImmediately();
+        node.Node.StopImmediately();
 
         var restarted = cluster.Start(node.Id, new ListStateMachine { CannotReadSnapshots = true });
 
         Assert.Matches(
-            $"cannot read the snapshot at {restarted.State.Snapshot.LastIncluded}.*unreadable snapshot", WaitForAlarm(cluster, restarted));
+            $"cannot read the snapshot at {restarted.Node.State.Snapshot.LastIncluded}.*unreadable snapshot",
+            WaitForAlarm(cluster, restarted.Node));
     }
 
     [Fact]
@@ -117,8 +120,8 @@ public sealed class RaftNodeFailureTests
         var cluster = ListNodes.StartWithLeader();
         _ = cluster.LeaderNode.ProposeAsync(ListStateMachine.InapplicableCommand);
 
-        Assert.Matches(ListStateMachine.InapplicableCommand, WaitForAlarm(cluster, cluster[1]));
-        Assert.DoesNotMatch(ListStateMachine.InapplicableCommand, cluster[1].DescribeDelay());
+        Assert.Matches(ListStateMachine.InapplicableCommand, WaitForAlarm(cluster, cluster[1].Node));
+        Assert.DoesNotMatch(ListStateMachine.InapplicableCommand, cluster[1].Node.DescribeDelay());
     }
 
     [Fact]
@@ -126,11 +129,12 @@ public sealed class RaftNodeFailureTests
     {
         var cluster = ListNodes.StartWithLeader();
         cluster.Await(cluster[1].ProposeAsync("a"));
-        cluster[1].StopImmediately();
+        cluster[1].Node.StopImmediately();
 
-        var restarted = cluster.Start(new(1), ListStateMachine.Instance);
+        var read = cluster.Start(new(1), ListStateMachine.Instance).Client.ReadStaleStateAsync();
 
-        Assert.Throws<RaftRequestException>(() => restarted.ReadStale());
+        Assert.False(read.IsCompleted);
+        Assert.NotEqual(LogIndex.Zero, cluster.Await(read).Index);
     }
 
     [Fact]
@@ -145,7 +149,7 @@ public sealed class RaftNodeFailureTests
         Assert.Equal(1, cluster.Await(nextRead));
         Assert.Equal("from the read function", cluster.AwaitFailure<InvalidOperationException>(failingRead).Message);
         Assert.Equal(2, cluster.Await(cluster.LeaderNode.ProposeAsync("b")));
-        Assert.False(cluster.LeaderNode.Completion.IsCompleted);
+        Assert.False(cluster.LeaderNode.Node.Completion.IsCompleted);
     }
 
     private static string WaitForAlarm(VirtualCluster cluster, RaftNode node)

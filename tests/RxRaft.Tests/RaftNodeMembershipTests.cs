@@ -23,9 +23,9 @@ public sealed class RaftNodeMembershipTests
         var newMember = cluster.Start(S4);
         cluster.Advance(5);
 
-        Assert.IsType<Role.Follower>(newMember.State.Role);
-        Assert.Equal(Term.Zero, newMember.State.CurrentTerm);
-        Assert.Same(leader, cluster.LeaderNode);
+        Assert.IsType<Role.Follower>(newMember.Node.State.Role);
+        Assert.Equal(Term.Zero, newMember.Node.State.CurrentTerm);
+        Assert.Same(leader.Node, cluster.LeaderNode.Node);
         Assert.Equal(new RequestOutcome<int>.NotLeader(None), cluster.Await(newMember.TryProposeAsync("a")));
     }
 
@@ -36,11 +36,11 @@ public sealed class RaftNodeMembershipTests
         ProposeFifty(cluster);
         var newMember = cluster.Start(S4);
 
-        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Operators.TryAddMember(S4)));
+        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Node.Operators.TryAddMember(S4)));
 
         cluster.RunUntil(() => newMember.AppliedCommands.Length == 50, "the new member has all commands");
         Assert.Equal(cluster.LeaderNode.AppliedCommands, newMember.AppliedCommands);
-        Assert.True(newMember.State.IsVoter);
+        Assert.True(newMember.Node.State.IsVoter);
         Assert.Equal(51, cluster.Await(newMember.ProposeAsync("from the new member")));
         Assert.Equal(51, cluster.Await(newMember.ReadAsync(state => state.Count)));
     }
@@ -55,7 +55,7 @@ public sealed class RaftNodeMembershipTests
         var node = cluster.Start(S4);
 
         Assert.Equal(2, cluster.Await(node.ProposeAsync("b")));
-        cluster.RunUntil(() => node.State.IsVoter, "the new node is a voter");
+        cluster.RunUntil(() => node.Node.State.IsVoter, "the new node is a voter");
     }
 
     [Fact]
@@ -63,12 +63,13 @@ public sealed class RaftNodeMembershipTests
     {
         var cluster = StartWithLeader(FrequentSnapshots);
         ProposeFifty(cluster);
-        cluster.RunUntil(() => cluster.LeaderNode.State.Log.Base.Index > new LogIndex(20), "the log is compacted");
+        cluster.RunUntil(() => cluster.LeaderNode.Node.State.Log.Base.Index > new LogIndex(20), "the log is compacted");
         var newMember = cluster.Start(S4);
         var states = new List<(LogIndex Index, int Count)>();
-        using var subscription = newMember.LocalStates.Subscribe(applied => states.Add((applied.Index, applied.State.Count)));
+        using var subscription = newMember.Node.Machines.Get<Arr<string>>().LocalStates
+            .Subscribe(applied => states.Add((applied.Index, applied.State.Count)));
 
-        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Operators.TryAddMember(S4)));
+        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Node.Operators.TryAddMember(S4)));
         cluster.RunUntil(() => newMember.AppliedCommands.Length == 50, "the new member has all commands");
 
         Assert.Equal(cluster.LeaderNode.AppliedCommands, newMember.AppliedCommands);
@@ -83,18 +84,18 @@ public sealed class RaftNodeMembershipTests
         var cluster = StartWithLeader(FrequentSnapshots);
         ProposeFifty(cluster);
         var newMember = cluster.Start(S4);
-        cluster.Await(cluster.LeaderNode.Operators.TryAddMember(S4));
+        cluster.Await(cluster.LeaderNode.Node.Operators.TryAddMember(S4));
         cluster.RunUntil(() => newMember.AppliedCommands.Length == 50, "the new member has all commands");
 
-        newMember.StopImmediately();
-        cluster.Isolate(newMember);
+        newMember.Node.StopImmediately();
+        cluster.Isolate(newMember.Node);
         var restarted = cluster.Start(S4);
         cluster.Advance(0.001);
 
         Assert.True(restarted.AppliedCommands.Length > 0);    // recovered without the other nodes
-        cluster.Reconnect(restarted);
+        cluster.Reconnect(restarted.Node);
         cluster.RunUntil(() => restarted.AppliedCommands.Length == 50, "the restarted node has all commands");
-        Assert.True(restarted.State.IsVoter);
+        Assert.True(restarted.Node.State.IsVoter);
     }
 
     [Fact]
@@ -102,9 +103,10 @@ public sealed class RaftNodeMembershipTests
     {
         var cluster = StartWithLeader();
         var newMember = cluster.Start(S4);
-        var (atLeader, atFollower, atNewMember) = (Observe(cluster.LeaderNode), Observe(cluster.FollowerNode), Observe(newMember));
+        var (atLeader, atFollower, atNewMember) =
+            (Observe(cluster.LeaderNode.Node), Observe(cluster.FollowerNode.Node), Observe(newMember.Node));
 
-        cluster.Await(cluster.LeaderNode.Operators.TryAddMember(S4));
+        cluster.Await(cluster.LeaderNode.Node.Operators.TryAddMember(S4));
         cluster.Advance(0.2);
 
         string[] configurations =
@@ -114,7 +116,7 @@ public sealed class RaftNodeMembershipTests
         Assert.Equal(configurations, atLeader);
         Assert.Equal(configurations, atFollower);
         Assert.Equal(configurations[1..], atNewMember.Where(configuration => configuration.Contains("S4", StringComparison.Ordinal)));
-        Assert.Equal(configurations[^1..], Observe(newMember));                             // a late subscriber gets the current one
+        Assert.Equal(configurations[^1..], Observe(newMember.Node));                             // a late subscriber gets the current one
     }
 
     [Fact]
@@ -122,25 +124,26 @@ public sealed class RaftNodeMembershipTests
     {
         var cluster = StartWithLeader();
         var newMember = cluster.Start(S4);
-        cluster.Await(cluster.LeaderNode.Operators.TryAddMember(S4));
-        cluster.Isolate(newMember);
-        cluster.Isolate(cluster.FollowerNode);
+        cluster.Await(cluster.LeaderNode.Node.Operators.TryAddMember(S4));
+        cluster.Isolate(newMember.Node);
+        cluster.Isolate(cluster.FollowerNode.Node);
         var proposal = cluster.LeaderNode.ProposeAsync("two of four nodes are not a quorum");
         cluster.Advance(1);
         Assert.False(proposal.IsCompleted);
 
-        cluster.Reconnect(newMember);
+        cluster.Reconnect(newMember.Node);
         Assert.Equal(1, cluster.Await(proposal));
-        foreach (var node in cluster.RunningNodes) cluster.Reconnect(node);
-        cluster.RunUntil(() => cluster.RunningNodes.All(node => node.State.LeaderId == cluster.Leader), "all nodes follow one leader");
-        if (cluster.LeaderNode == newMember) cluster.Await(newMember.Operators.TryTransferLeadership(new NodeId(1)));
+        foreach (var node in cluster.RunningNodes) cluster.Reconnect(node.Node);
+        cluster.RunUntil(() => cluster.RunningNodes.All(node => node.Node.State.LeaderId == cluster.Leader), "all nodes follow one leader");
+        if (cluster.LeaderNode == newMember) cluster.Await(newMember.Node.Operators.TryTransferLeadership(new NodeId(1)));
 
-        cluster.RunUntil(() => cluster.LeaderNode.State.CommitIndex == cluster.LeaderNode.State.Log.LastIndex, "all entries are committed");
-        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Operators.TryRemoveMember(S4)));
-        cluster.Isolate(newMember);
-        cluster.Isolate(cluster.FollowerNode);
+        cluster.RunUntil(
+            () => cluster.LeaderNode.Node.State.CommitIndex == cluster.LeaderNode.Node.State.Log.LastIndex, "all entries are committed");
+        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Node.Operators.TryRemoveMember(S4)));
+        cluster.Isolate(newMember.Node);
+        cluster.Isolate(cluster.FollowerNode.Node);
         Assert.Equal(2, cluster.Await(cluster.LeaderNode.ProposeAsync("two of three nodes are a quorum")));
-        Assert.Equal("voters S1 S2 S3", Assert.Single(Observe(cluster.LeaderNode)));
+        Assert.Equal("voters S1 S2 S3", Assert.Single(Observe(cluster.LeaderNode.Node)));
     }
 
     [Fact]
@@ -148,12 +151,12 @@ public sealed class RaftNodeMembershipTests
     {
         var cluster = StartWithLeader();
         var (removed, leader) = (cluster.FollowerNode, cluster.LeaderNode);
-        Assert.Equal(Done, cluster.Await(leader.Operators.TryRemoveMember(removed.Id)));
-        var term = leader.State.CurrentTerm;
+        Assert.Equal(Done, cluster.Await(leader.Node.Operators.TryRemoveMember(removed.Id)));
+        var term = leader.Node.State.CurrentTerm;
 
         cluster.Advance(5);
 
-        Assert.Equal((leader.Id, term), (cluster.Leader, leader.State.CurrentTerm));
+        Assert.Equal((leader.Id, term), (cluster.Leader, leader.Node.State.CurrentTerm));
         Assert.Equal(1, cluster.Await(leader.ProposeAsync("a")));
     }
 
@@ -164,13 +167,13 @@ public sealed class RaftNodeMembershipTests
         var removed = cluster.LeaderNode;
         cluster.Await(removed.ProposeAsync("a"));
 
-        Assert.Equal(Done, cluster.Await(removed.Operators.TryRemoveMember(removed.Id)));
+        Assert.Equal(Done, cluster.Await(removed.Node.Operators.TryRemoveMember(removed.Id)));
 
         cluster.RunUntil(() => cluster.Cluster.NodesInLeaderRole.Any(node => node != removed.Id), "another node is leader");
-        Assert.IsNotType<Role.Leader>(removed.State.Role);
-        var newLeader = cluster.RunningNodes.First(node => node != removed && node.State.Role is Role.Leader);
+        Assert.IsNotType<Role.Leader>(removed.Node.State.Role);
+        var newLeader = cluster.RunningNodes.First(node => node != removed && node.Node.State.Role is Role.Leader);
         Assert.Equal(2, cluster.Await(newLeader.ProposeAsync("b")));
-        Assert.False(newLeader.State.Configuration.MemberSet.Contains(removed.Id));
+        Assert.False(newLeader.Node.State.Configuration.MemberSet.Contains(removed.Id));
     }
 
     [Fact]
@@ -179,14 +182,14 @@ public sealed class RaftNodeMembershipTests
         var cluster = StartWithLeader();
         var removed = cluster.LeaderNode;
         cluster.Await(removed.ProposeAsync("a"));
-        cluster.Await(removed.Operators.TryRemoveMember(removed.Id));
-        var message = $"Rejected: {removed.Id} is no longer a member of the cluster ({removed.State.Configuration})";
+        cluster.Await(removed.Node.Operators.TryRemoveMember(removed.Id));
+        var message = $"Rejected: {removed.Id} is no longer a member of the cluster ({removed.Node.State.Configuration})";
 
         Assert.Equal(message, cluster.AwaitFailure<RaftRequestException>(removed.ProposeAsync("b")).Message);
         Assert.Equal(message, cluster.AwaitFailure<RaftRequestException>(removed.ReadAsync(state => state.Count)).Message);
-        cluster.RunUntil(() => cluster.RunningNodes.Any(node => node.State.Role is Role.Leader), "another node is leader");
+        cluster.RunUntil(() => cluster.RunningNodes.Any(node => node.Node.State.Role is Role.Leader), "another node is leader");
         Assert.Equal(
-            ["a"], cluster.RunningNodes.First(node => node.State.Role is Role.Leader).AppliedCommands);
+            ["a"], cluster.RunningNodes.First(node => node.Node.State.Role is Role.Leader).AppliedCommands);
     }
 
     [Fact]
@@ -196,11 +199,11 @@ public sealed class RaftNodeMembershipTests
         var newMember = cluster.Start(S4);
         using var cancellation = new CancellationTokenSource();
 
-        var request = cluster.LeaderNode.Operators.TryAddMember(S4, cancellation.Token);
+        var request = cluster.LeaderNode.Node.Operators.TryAddMember(S4, cancellation.Token);
         cancellation.Cancel();
 
         Assert.True(request.IsCanceled);
-        cluster.RunUntil(() => newMember.State.IsVoter, "the new member is a voter");
+        cluster.RunUntil(() => newMember.Node.State.IsVoter, "the new member is a voter");
     }
 
     private static void ProposeFifty(VirtualCluster<Arr<string>, string, int> cluster) =>
@@ -233,13 +236,13 @@ public sealed class RaftNodeMembershipTests
             var node = cluster.Start(S4);
 
             // The request for a session is pending while the node applies the one from its first run.
-            var added = cluster.LeaderNode.Operators.TryAddMember(S4);
-            while (node.State.LeaderId.IsNone) cluster.Scheduler.AdvanceBy(1);
+            var added = cluster.LeaderNode.Node.Operators.TryAddMember(S4);
+            while (node.Node.State.LeaderId.IsNone) cluster.Scheduler.AdvanceBy(1);
 
             Assert.Equal(run, cluster.Await(node.ProposeAsync($"run {run}")));
             cluster.Await(added);
-            cluster.Await(cluster.LeaderNode.Operators.TryRemoveMember(S4));
-            node.StopImmediately();
+            cluster.Await(cluster.LeaderNode.Node.Operators.TryRemoveMember(S4));
+            node.Node.StopImmediately();
         }
     }
 }

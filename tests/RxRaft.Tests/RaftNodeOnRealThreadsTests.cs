@@ -15,7 +15,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
 
     private readonly InMemoryNetwork network = new(Configuration);
     private readonly Dictionary<NodeId, InMemoryStorage> storages = [];
-    private readonly Dictionary<NodeId, RaftNode<Arr<string>, string, int>> nodes = [];
+    private readonly Dictionary<NodeId, PlainNode<Arr<string>, string, int>> nodes = [];
     private readonly ProtocolOptions settings = ProtocolOptions.Paper with { Snapshots = new() { Entries = 60, TrailingEntries = 5 } };
 
     public Task InitializeAsync()
@@ -44,18 +44,18 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
     public async Task New_member_joins_a_busy_cluster_through_a_snapshot_and_leaves_it()
     {
         await ProposeAtAllNodes("before", 200).WaitAsync(Timeout);
-        var newMember = nodes[S4] = RaftNode.Join(new()
+        var newMember = nodes[S4] = new(RaftNode.Join(new()
         {
             Id = S4,
             Transport = network.Connect(S4),
             Storage = GetStorage(S4),
             Protocol = settings,
-        }, ListStateMachine.Instance);
+        }, ListStateMachine.Instance));
         var commands = ProposeAtAllNodes("meanwhile", 200);
 
         await RunAtLeader(leader => leader.Operators.TryAddMember(S4));
         await commands.WaitAsync(Timeout);
-        await newMember.Membership.FirstAsync(members => members.IsVoter(S4)).Timeout(Timeout);
+        await newMember.Node.Membership.FirstAsync(members => members.IsVoter(S4)).Timeout(Timeout);
         Assert.Equal(400, await newMember.ReadAsync(state => state.Count).WaitAsync(Timeout));
 
         await RunAtLeader(leader => leader.Operators.TryRemoveMember(S4));
@@ -148,14 +148,14 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
     }
 
     private void Start(NodeId id) =>
-        nodes[id] = RaftNode.Start(new()
+        nodes[id] = new(RaftNode.Start(new()
         {
             Id = id,
             InitialConfiguration = Configuration,
             Transport = network.Connect(id),
             Storage = GetStorage(id),
             Protocol = settings,
-        }, ListStateMachine.Instance);
+        }, ListStateMachine.Instance));
 
     private InMemoryStorage GetStorage(NodeId id) => storages.TryGetValue(id, out var storage) ? storage : storages[id] = new();
 
@@ -164,7 +164,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
         .Select(node => Propose(node, name, count / nodes.Count + (node.Id.Value <= (ulong)(count % nodes.Count) ? 1 : 0))))
         .ContinueWith(all => all.Result.SelectMany(results => results).ToArray(), TaskScheduler.Default);
 
-    private static Task<int[]> Propose(RaftNode<Arr<string>, string, int> node, string name, int count) =>
+    private static Task<int[]> Propose(PlainNode<Arr<string>, string, int> node, string name, int count) =>
         Task.WhenAll(Enumerable.Range(0, count).Select(n => Task.Run(() => node.ProposeAsync($"{name} {n} at {node.Id}"))));
 
     /// <summary>Sends a request to the current leader until it succeeds. On a busy computer the leader may change.</summary>
@@ -174,14 +174,14 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
         RequestOutcome outcome = new RequestOutcome.Unknown();
         while (outcome is not RequestOutcome.Done)
         {
-            var leader = await nodes.Values.Select(node => node.Role.Where(role => role is NodeRole.Leader).Select(_ => node)).Merge()
+            var leader = await nodes.Values.Select(node => node.Node.Role.Where(role => role is NodeRole.Leader).Select(_ => node)).Merge()
                 .FirstAsync().Timeout(Timeout);
-            outcome = await request(leader).WaitAsync(timeout.Token);
+            outcome = await request(leader.Node).WaitAsync(timeout.Token);
         }
     }
 
     /// <summary>Counts commands, and records the thread that has applied the last one.</summary>
-    private sealed class ThreadRecordingStateMachine(BlockingWork slowCommand) : JsonStateMachine<int, string, int>
+    private sealed class ThreadRecordingStateMachine(BlockingWork slowCommand) : PlainStateMachine<int, string, int>
     {
         public const string Slow = "slow";
 

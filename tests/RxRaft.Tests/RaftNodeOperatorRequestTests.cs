@@ -15,9 +15,9 @@ public sealed class RaftNodeOperatorRequestTests
         var target = cluster.FollowerNodes[1];
         cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
 
-        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Operators.TryTransferLeadership(target.Id)));
+        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Node.Operators.TryTransferLeadership(target.Id)));
 
-        cluster.RunUntil(() => target.State.Role is Role.Leader, "the target is leader", seconds: 0.1);
+        cluster.RunUntil(() => target.Node.State.Role is Role.Leader, "the target is leader", seconds: 0.1);
         Assert.Equal(2, cluster.Await(target.ProposeAsync("b")));
     }
 
@@ -26,13 +26,13 @@ public sealed class RaftNodeOperatorRequestTests
     {
         var cluster = StartWithLeader();
         var (leader, target) = (cluster.LeaderNode, cluster.FollowerNode);
-        cluster.Isolate(target);
+        cluster.Isolate(target.Node);
 
         // TimeoutNow was sent.
-        Assert.Equal(new RequestOutcome.Unknown(), cluster.Await(leader.Operators.TryTransferLeadership(target.Id)));
+        Assert.Equal(new RequestOutcome.Unknown(), cluster.Await(leader.Node.Operators.TryTransferLeadership(target.Id)));
         Assert.Equal(1, cluster.Await(leader.ProposeAsync("a")));
 
-        var outcome = Assert.IsType<RequestOutcome.Rejected>(cluster.Await(leader.Operators.TryTransferLeadership(target.Id)));
+        var outcome = Assert.IsType<RequestOutcome.Rejected>(cluster.Await(leader.Node.Operators.TryTransferLeadership(target.Id)));
         Assert.StartsWith($"{target.Id} has not caught up", outcome.Reason, StringComparison.Ordinal);
     }
 
@@ -45,8 +45,9 @@ public sealed class RaftNodeOperatorRequestTests
 
         Task[] calls =
         [
-            follower.RemoveMemberAsync(follower.Id), follower.AddMemberAsync(follower.Id), follower.TransferLeadershipAsync(follower.Id),
-            follower.ChangeMembershipAsync(new MembershipChange.AddLearner(follower.Id)), follower.FinishUpgradeAsync(),
+            follower.Node.RemoveMemberAsync(follower.Id), follower.Node.AddMemberAsync(follower.Id),
+            follower.Node.TransferLeadershipAsync(follower.Id),
+            follower.Node.ChangeMembershipAsync(new MembershipChange.AddLearner(follower.Id)), follower.Node.FinishUpgradeAsync(),
         ];
 
         foreach (var call in calls)
@@ -63,7 +64,7 @@ public sealed class RaftNodeOperatorRequestTests
     {
         var leader = StartWithLeader().LeaderNode;
 
-        foreach (var call in new[] { leader.RemoveMemberAsync(new(9)), leader.TransferLeadershipAsync(new(9)) })
+        foreach (var call in new[] { leader.Node.RemoveMemberAsync(new(9)), leader.Node.TransferLeadershipAsync(new(9)) })
             Assert.Equal(RejectionCause.UnknownMember, Assert.IsType<RaftRequestException>(call.Exception?.InnerException).Cause);
     }
 
@@ -72,7 +73,7 @@ public sealed class RaftNodeOperatorRequestTests
     {
         var cluster = StartWithLeader();
 
-        var call = cluster.LeaderNode.BootstrapAsync();
+        var call = cluster.LeaderNode.Node.BootstrapAsync();
 
         cluster.RunUntil(() => call.IsCompleted, "the call has ended");
         Assert.Equal(RejectionCause.CannotBootstrap, Assert.IsType<RaftRequestException>(call.Exception?.InnerException).Cause);
@@ -83,20 +84,23 @@ public sealed class RaftNodeOperatorRequestTests
     {
         var cluster = StartWithLeader();
         var none = NodeSet.Empty;
-        var all = cluster.LeaderNode.State.Configuration.Members;
+        var all = cluster.LeaderNode.Node.State.Configuration.Members;
 
         Assert.Equal(
-            "S9 is not a voter (voters S1 S2 S3)", GetReason(cluster, cluster.LeaderNode.Operators.TryTransferLeadership(new NodeId(9))));
-        Assert.Equal("the transport does not know S9", GetReason(cluster, cluster.LeaderNode.Operators.TryAddMember(new NodeId(9))));
-        Assert.Equal("the transport does not know S8, S9", GetReason(cluster, cluster.LeaderNode.Operators.TryChangeMembership(
+            "S9 is not a voter (voters S1 S2 S3)",
+            GetReason(cluster, cluster.LeaderNode.Node.Operators.TryTransferLeadership(new NodeId(9))));
+        Assert.Equal("the transport does not know S9", GetReason(cluster, cluster.LeaderNode.Node.Operators.TryAddMember(new NodeId(9))));
+        Assert.Equal("the transport does not know S8, S9", GetReason(cluster, cluster.LeaderNode.Node.Operators.TryChangeMembership(
             new MembershipChange.Replace([.. all, new NodeId(8)], Set(new NodeId(9))))));
         Assert.Equal(
-            "S0 cannot be a member: node ids start at 1", GetReason(cluster, cluster.LeaderNode.Operators.TryAddMember(new NodeId(0))));
+            "S0 cannot be a member: node ids start at 1",
+            GetReason(cluster, cluster.LeaderNode.Node.Operators.TryAddMember(new NodeId(0))));
         Assert.Equal("a cluster needs at least one voter",
-            GetReason(cluster, cluster.LeaderNode.Operators.TryChangeMembership(new MembershipChange.Replace(none, none))));
+            GetReason(cluster, cluster.LeaderNode.Node.Operators.TryChangeMembership(new MembershipChange.Replace(none, none))));
         Assert.Equal("S3 cannot be both voter and learner",
-            GetReason(cluster, cluster.LeaderNode.Operators.TryChangeMembership(new MembershipChange.Replace(all, Set(new NodeId(3))))));
-        Assert.Equal("voters S1 S2 S3", $"{cluster.LeaderNode.State.Configuration}");
+            GetReason(
+                cluster, cluster.LeaderNode.Node.Operators.TryChangeMembership(new MembershipChange.Replace(all, Set(new NodeId(3))))));
+        Assert.Equal("voters S1 S2 S3", $"{cluster.LeaderNode.Node.State.Configuration}");
     }
 
     [Fact]
@@ -105,9 +109,9 @@ public sealed class RaftNodeOperatorRequestTests
         var cluster = StartWithLeader();
         var leader = cluster.LeaderNode;
         var leaderOnly = new MembershipChange.Replace(Set(leader.Id), NodeSet.Empty);
-        Assert.Equal(Done, cluster.Await(leader.Operators.TryChangeMembership(leaderOnly)));
+        Assert.Equal(Done, cluster.Await(leader.Node.Operators.TryChangeMembership(leaderOnly)));
 
-        Assert.Equal("a cluster needs at least one voter", GetReason(cluster, leader.Operators.TryRemoveMember(leader.Id)));
+        Assert.Equal("a cluster needs at least one voter", GetReason(cluster, leader.Node.Operators.TryRemoveMember(leader.Id)));
         Assert.Equal(1, cluster.Await(leader.ProposeAsync("a")));
     }
 
@@ -116,13 +120,13 @@ public sealed class RaftNodeOperatorRequestTests
     {
         var cluster = StartWithLeader();
 
-        var reason = GetReason(cluster, cluster.LeaderNode.Operators.TryAddMember(S4));
+        var reason = GetReason(cluster, cluster.LeaderNode.Node.Operators.TryAddMember(S4));
 
         Assert.Equal("S4 did not catch up in time and remains a learner", reason);
-        Assert.Equal("voters S1 S2 S3, learners S4", $"{cluster.LeaderNode.State.Configuration}");
+        Assert.Equal("voters S1 S2 S3, learners S4", $"{cluster.LeaderNode.Node.State.Configuration}");
 
         cluster.Start(S4);
-        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Operators.TryAddMember(S4)));
+        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Node.Operators.TryAddMember(S4)));
     }
 
     [Fact]
@@ -131,8 +135,8 @@ public sealed class RaftNodeOperatorRequestTests
         var cluster = StartWithLeader();
         cluster.Start(S4);
 
-        var first = cluster.LeaderNode.Operators.TryAddMember(S4);
-        var second = cluster.LeaderNode.Operators.TryRemoveMember(cluster.Follower);
+        var first = cluster.LeaderNode.Node.Operators.TryAddMember(S4);
+        var second = cluster.LeaderNode.Node.Operators.TryRemoveMember(cluster.Follower);
 
         Assert.StartsWith("another membership change is in progress", GetReason(cluster, second), StringComparison.Ordinal);
         Assert.Equal(Done, cluster.Await(first));
@@ -144,9 +148,9 @@ public sealed class RaftNodeOperatorRequestTests
         var cluster = StartWithLeader();
         var notLeader = new RequestOutcome.NotLeader(cluster.Leader);
 
-        Assert.Equal(notLeader, cluster.Await(cluster.FollowerNode.Operators.TryAddMember(S4)));
-        Assert.Equal(notLeader, cluster.Await(cluster.FollowerNode.Operators.TryRemoveMember(cluster.Leader)));
-        Assert.Equal(notLeader, cluster.Await(cluster.FollowerNode.Operators.TryTransferLeadership(cluster.Follower)));
+        Assert.Equal(notLeader, cluster.Await(cluster.FollowerNode.Node.Operators.TryAddMember(S4)));
+        Assert.Equal(notLeader, cluster.Await(cluster.FollowerNode.Node.Operators.TryRemoveMember(cluster.Leader)));
+        Assert.Equal(notLeader, cluster.Await(cluster.FollowerNode.Node.Operators.TryTransferLeadership(cluster.Follower)));
     }
 
     private static string GetReason(VirtualCluster cluster, Task<RequestOutcome> request) =>

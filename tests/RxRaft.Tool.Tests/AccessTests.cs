@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Linq;
 using System.Net;
 using System.Net.Http;
@@ -34,39 +33,41 @@ public sealed class AccessTests : IAsyncLifetime
     public async Task Client_can_do_only_what_its_permissions_allow()
     {
         await StartNodeAsync(Secured);
-        await using var shop = RaftClient.Connect(GetOptions("shop"), new Flags());
-        await using var ada = RaftClient.Connect(GetOptions("ada"), new Flags());
-        await ada.ProposeAsync(new("a", true));
+        await using var shop = RaftClient.Connect(GetOptions("shop"), new FlagStore());
+        await using var ada = RaftClient.Connect(GetOptions("ada"), new FlagStore());
+        await ada.GetClient<Flags>().ProposeAsync(new SetFlag("a", true));
 
-        await AssertRefusedAsync("'shop' may not change 'main': add that to Clients:shop:Write", shop.ProposeAsync(new("b", true)));
-        await AssertRefusedAsync("may not change 'main'", shop.ProposeAsync(new("b", true), "key"));
-        Assert.Single(await shop.ReadStateAsync());
+        await AssertRefusedAsync("'shop' may not change 'main': add that to Clients:shop:Write",
+            shop.GetClient<Flags>().ProposeAsync(new SetFlag("b", true)));
+        await AssertRefusedAsync("may not change 'main'", shop.GetClient<Flags>().ProposeAsync(new SetFlag("b", true), "key"));
+        Assert.Single((await shop.GetClient<Flags>().ReadStateAsync()).ByName);
         await WaitForLogAsync("was refused: the client 'shop' may not change 'main'");
     }
 
     [Fact]
-    public async Task Typed_commands_need_the_same_permissions()
+    public async Task Named_state_machine_has_its_own_permissions()
     {
         await StartNodeAsync([.. Secured, "Clients:shop:Read:1=visits", "Clients:guest:Write:0=visits"]);
-        await using var shop = RaftClient.ConnectToPart(GetOptions("shop"), VisitCounter.Part);
-        await using var guest = RaftClient.ConnectToPart(GetOptions("guest"), VisitCounter.Part);
+        await using var shop = RaftClient.Connect(GetOptions("shop"), new VisitCounter());
+        await using var guest = RaftClient.Connect(GetOptions("guest"), new VisitCounter());
 
-        await AssertRefusedAsync("'shop' may not change 'visits'", shop.ProposeAsync(new Visit()));
-        Assert.Equal(1, await guest.ProposeAsync(new Visit()));
+        await AssertRefusedAsync("'shop' may not change 'visits'", shop.GetClient<Visits>().ProposeAsync(new Visit()));
+        Assert.Equal(1, await guest.GetClient<Visits>().ProposeAsync(new Visit()));
     }
 
     [Fact]
     public async Task Client_that_is_not_listed_can_do_nothing()
     {
         await StartNodeAsync(Secured);
-        await using var guest = RaftClient.Connect(GetOptions("guest"), new Flags());
+        await using var guest = RaftClient.Connect(GetOptions("guest"), new FlagStore());
         var locks = (await StartClientAsync("guest", raft => raft.AddLocks())).GetRequiredService<RaftLockProvider>();
-        var view = new RaftQuery<ImmutableDictionary<string, bool>, int, int>("any", (_, number) => number).ForEach(1, 2);
+        var flags = guest.GetClient<Flags>();
+        var view = new RaftQuery<Flags, int, int>("any", (_, number) => number).ForEach(1, 2);
 
-        await AssertRefusedAsync("'guest' may not read 'main'", guest.ReadStateAsync());
-        await AssertRefusedAsync("may not read", Task.Run(async () => await guest.States.FirstAsync()));
-        await AssertRefusedAsync("may not read", Task.Run(async () => await guest.Observe(view).FirstAsync()));
-        await AssertRefusedAsync("may not read", Task.Run(async () => await guest.ObserveChanges().FirstAsync()));
+        await AssertRefusedAsync("'guest' may not read 'main'", flags.ReadStateAsync());
+        await AssertRefusedAsync("may not read", Task.Run(async () => await flags.States.FirstAsync()));
+        await AssertRefusedAsync("may not read", Task.Run(async () => await flags.Observe(view).FirstAsync()));
+        await AssertRefusedAsync("may not read", Task.Run(async () => await flags.ObserveFeed().FirstAsync()));
         await AssertRefusedAsync("may not change 'locks'", locks.CreateLock("a").AcquireAsync().AsTask());
     }
 
@@ -111,12 +112,12 @@ public sealed class AccessTests : IAsyncLifetime
     [InlineData("guest", false), InlineData("shop", true)]
     public async Task Client_that_leaks_connections_does_not_shut_out_another_name(string name, bool fillsNode)
     {
-        var node = (await StartNodeAsync([.. Secured, "Transport:MaxClients=10"])).GetRequiredService<RaftNode>();
-        var leaked = Enumerable.Range(0, 11).Select(_ => RaftClient.Connect(GetOptions(name), new Flags())).ToList();
+        var node = (await StartNodeAsync([.. Secured, "Transport:MaxClients=10"])).GetNode();
+        var leaked = Enumerable.Range(0, 11).Select(_ => RaftClient.Connect(GetOptions(name), new FlagStore())).ToList();
         await WaitForLogAsync(fillsNode ? "largest share is that of the client 'shop'" : "'guest' has no permissions");
 
-        await using var ada = RaftClient.Connect(GetOptions("ada"), new Flags());
-        await ada.ProposeAsync(new("a", true));
+        await using var ada = RaftClient.Connect(GetOptions("ada"), new FlagStore());
+        await ada.GetClient<Flags>().ProposeAsync(new SetFlag("a", true));
 
         Assert.Equal(fillsNode, node.Status.Alarms.Any(alarm => alarm.Kind == AlarmKind.ClientLimitReached));
         foreach (var client in leaked) await client.DisposeAsync();
@@ -127,22 +128,20 @@ public sealed class AccessTests : IAsyncLifetime
     public async Task Client_that_leaks_subscriptions_shuts_out_neither_another_name_nor_the_node(string limit)
     {
         var node = await StartNodeAsync([.. Secured, $"Limits:{limit}=10"]);
-        await using var shop = RaftClient.Connect(GetOptions("shop"), new Flags());
-        await using var ada = RaftClient.Connect(GetOptions("ada"), new Flags());
-        await ada.ProposeAsync(new("a", true));
+        await using var shop = RaftClient.Connect(GetOptions("shop"), new FlagStore());
+        await using var ada = RaftClient.Connect(GetOptions("ada"), new FlagStore());
+        await ada.GetClient<Flags>().ProposeAsync(new SetFlag("a", true));
 
-        using var leaked = new CompositeDisposable(Enumerable.Range(0, 11).Select(_ => Watch(shop).Subscribe(_ => { }, _ => { })));
+        using var leaked = new CompositeDisposable(
+            Enumerable.Range(0, 11).Select(_ => Watch(shop.GetClient<Flags>()).Subscribe(_ => { }, _ => { })));
 
         await WaitForLogAsync("ClientLimitReached");
         Assert.Contains("largest share is that of the client 'shop'", Log);
-        await Watch(ada).FirstAsync().Timeout(MaxWait);
-        await Watch(Resolve(ada)).FirstAsync().Timeout(MaxWait);
+        await Watch(ada.GetClient<Flags>()).FirstAsync().Timeout(MaxWait);
+        await Watch(node.GetRequiredService<IRaftClient<Flags>>()).FirstAsync().Timeout(MaxWait);
 
-        IObservable<bool> Watch<TState, TCommand, TResult>(IRaftClient<TState, TCommand, TResult> client) =>
-            limit == "MaxObservers" ? client.States.Select(_ => true) : client.ObserveChanges().Select(_ => true);
-
-        IRaftClient<TState, TCommand, TResult> Resolve<TState, TCommand, TResult>(IRaftClient<TState, TCommand, TResult> sameTypes) =>
-            node.GetRequiredService<IRaftClient<TState, TCommand, TResult>>();
+        IObservable<bool> Watch(IRaftClient<Flags> client) =>
+            limit == "MaxObservers" ? client.States.Select(_ => true) : client.ObserveFeed().Select(_ => true);
     }
 
     [Fact]
@@ -209,7 +208,7 @@ public sealed class AccessTests : IAsyncLifetime
 
         foreach (var path in new[] { "live", "ready" }) Assert.Equal("", await http.GetStringAsync(path));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("can-stop")).StatusCode);      // it is the only voter
-        foreach (var path in new[] { "", "/can-stop", "/backup", "/parts", "/settings", "/dashboard", "/dashboard/dashboard.js" })
+        foreach (var path in new[] { "", "/can-stop", "/backup", "/tables", "/settings", "/dashboard", "/dashboard/dashboard.js" })
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"raft{path}")).StatusCode);
         if (scheme == "https") (await RunAsAsync("ada", "status")).Fails(ExitCode.NotAllowed, "'ada' is no operator");
     }
@@ -236,7 +235,7 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("Clients:shop:Write:1=worker", "names the part 'worker'")]
+    [InlineData("Clients:shop:Write:1=worker", "names the state machine 'worker'")]
     [InlineData("Clients:shop:Wirte:0=locks", "Clients:shop:Wirte is not a known option")]
     [InlineData("Clients:bob:Write=locks", "it must be a list")]
     [InlineData("Clients:Bob:IsOperator=true", "has the name 'Bob'")]
@@ -267,13 +266,14 @@ public sealed class AccessTests : IAsyncLifetime
 
     private async Task<IServiceProvider> StartNodeAsync(string[] settings)
     {
-        hosts.Register = (builder, section) => builder.Services.AddRaft(section, new Flags()).ServeClients().AddPart(VisitCounter.Part)
+        hosts.Register = (builder, section) => builder.Services.AddRaft(section)
+            .AddStateMachine(new FlagStore()).AddStateMachine(new VisitCounter()).ServeClients()
             .AddLocks().AddWorkers().AddSettings().AddOperatorServer().Services.AddOptions<Counts>().BindConfiguration("Node");
         var start = hosts.Start(S1, [$"OperatorListen={operatorAddress}", "Health:ReadTimeout=00:01:00", .. settings]);
         return (await start.WaitAsync(MaxWait)).Services;
     }
 
-    private async Task<IServiceProvider> StartClientAsync(string name, Action<RaftClusterBuilder> add)
+    private async Task<IServiceProvider> StartClientAsync(string name, Action<RaftBuilder> add)
     {
         hosts.Register = (builder, section) => add(builder.Services.AddRaftClient(section));
         return (await hosts.StartClient(GetTls($"client-{name}")).WaitAsync(MaxWait)).Services;
@@ -308,9 +308,9 @@ public sealed class AccessTests : IAsyncLifetime
         public (Visits, int) Apply(Visits state, ApplyContext context) => (new(state.Count + 1), state.Count + 1);
     }
 
-    private sealed class VisitCounter : JsonStateMachine<Visits>
+    private sealed class VisitCounter : RaftStateMachine<Visits>
     {
-        public static readonly RaftPart<Visits, ICommand<Visits>, RaftResult> Part = new("visits", new VisitCounter());
+        public override string Name => "visits";
 
         public override Visits InitialState => new(0);
     }

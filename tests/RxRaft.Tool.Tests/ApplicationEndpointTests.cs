@@ -15,7 +15,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Item = RxRaft.FeedItem<string, int, string>;
+using Item = RxRaft.FeedItem<string>;
 
 namespace RxRaft.Tool;
 
@@ -44,11 +44,11 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         app = builder.Build();
         app.UseRaftProblems();
         app.MapGet("/fail", string () => throw failure);
-        app.MapRaftFeed<string, int, string>(
-            "/events", Read, (state, _) => new[] { state }, (item, _) => item.Command < 0 ? null : item.Result);
-        app.MapRaftFeed<string, int, string>(
-            "/fragile", Read, (state, _) => state[0], (item, _) => (double)item.Result[0] / item.Command);
-        app.MapRaftFeed<string, int, string>("/private", Read, (_, context) => context.User.Identity!.Name, (_, _) => null)
+        app.MapRaftFeed<string>(
+            "/events", Read, (state, _) => new[] { state }, (item, _) => GetNumber(item) < 0 ? null : item.Result);
+        app.MapRaftFeed<string>(
+            "/fragile", Read, (state, _) => state[0], (item, _) => (double)((string)item.Result!)[0] / GetNumber(item));
+        app.MapRaftFeed<string>("/private", Read, (_, context) => context.User.Identity!.Name, (_, _) => null)
             .RequireAuthorization();
     }
 
@@ -67,8 +67,8 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Events_have_their_positions_as_ids_and_only_projected_data_on_one_line()
     {
-        Write(new Item.Reset(At(1), "a\nb", ResetCause.Start), new Item.Applied(At(2), -1, "secret"), new Item.Applied(At(3), 1, "x"));
-        Write(new Item.CaughtUp(At(4)));
+        Write(Reset(At(1), "a\nb"), Applied(At(2), -1, "secret"), Applied(At(3), 1, "x"));
+        Write(new Item.CaughtUp { Position = At(4) });
         feed.Writer.Complete();
 
         Assert.Equal(
@@ -93,7 +93,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Missing_result_leads_to_a_reset()
     {
-        Write(new Item.Applied(At(6), 1, "") { MissingResultReason = "too large" });
+        Write(Applied(At(6), 1, "") with { MissingResultReason = "too large" });
         feed.Writer.Complete();
         await http.GetStringAsync($"/events?after={At(5)}");
 
@@ -105,7 +105,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     [InlineData(0, "x")]        // JSON has no infinity
     public async Task Event_that_cannot_be_projected_is_logged_and_replaced_by_a_reset(int command, string result)
     {
-        Write(new Item.Applied(At(6), command, result), new Item.Reset(At(6), "s", ResetCause.Start));
+        Write(Applied(At(6), command, result), Reset(At(6), "s"));
         feed.Writer.Complete();
 
         Assert.Equal($"retry: 1000\n\nevent: reset\ndata: \"s\"\nid: {At(6)}\n\n", await http.GetStringAsync($"/fragile?after={At(5)}"));
@@ -116,7 +116,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Reset_that_cannot_be_projected_is_logged_and_tried_again_later()
     {
-        Write(new Item.Reset(At(1), "", ResetCause.Start));
+        Write(Reset(At(1), ""));
 
         Assert.Equal("retry: 1000\n\nretry: 5000\n\n", await http.GetStringAsync("/fragile"));
         Assert.Equal(["RaftFeedResetFailed"], log.Names);
@@ -138,7 +138,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Parser_does_not_take_the_id_of_an_event_that_is_cut_within_its_lines()
     {
-        Write(new Item.Applied(At(1), 1, "x"));
+        Write(Applied(At(1), 1, "x"));
         feed.Writer.Complete();
         var bytes = await http.GetByteArrayAsync("/events");
 
@@ -163,7 +163,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Browser_that_does_not_read_holds_back_its_feed_but_not_the_shutdown()
     {
-        Write([.. Enumerable.Repeat(new Item.Applied(At(1), 1, new('x', 100_000)), 2_000)]);
+        Write([.. Enumerable.Repeat(Applied(At(1), 1, new('x', 100_000)), 2_000)]);
         using var events = new StreamReader(await http.GetStreamAsync("/events"));
         while (await events.ReadLineAsync() != "event: applied") { }
         await app.StopAsync().WaitAsync(Limit);
@@ -187,7 +187,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         Assert.Equal(401, (int)(await http.GetAsync("/private")).StatusCode);
 
         http.DefaultRequestHeaders.Add("User", "ada");
-        Write(new Item.Reset(At(1), "", ResetCause.Start));
+        Write(Reset(At(1), ""));
         using var events = new StreamReader(await http.GetStreamAsync("/private"));
         while (await events.ReadLineAsync() is { } line && line != "data: \"ada\"") { }
         await time.Fire(TimeSpan.FromHours(1)).WaitAsync(Limit);
@@ -197,7 +197,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
 
     [Fact]
     public void Feed_without_a_node_or_client_is_refused_at_the_start() => Assert.Contains(
-        "AddRaft", Assert.Throws<InvalidOperationException>(() => app.MapRaftFeed<int, int, int>("/", (_, _) => 1, (_, _) => 1)).Message);
+        "AddRaft", Assert.Throws<InvalidOperationException>(() => app.MapRaftFeed<int>("/", (_, _) => 1, (_, _) => 1)).Message);
 
     [Fact]
     public async Task Failed_request_tells_its_outcome_but_not_its_message()
@@ -223,6 +223,13 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     }
 
     private static FeedPosition At(int index) => new(new(1), new Term(1), new LogIndex((ulong)index));
+
+    private static Item.Reset Reset(FeedPosition position, string state) => new() { Position = position, State = state };
+
+    private static Item.Applied Applied(FeedPosition position, int number, string result) =>
+        new() { Position = position, Command = new Plain<string, int, string>(number), Result = result };
+
+    private static int GetNumber(Item.Applied item) => ((Plain<int>)item.Command).Value;
 
     private void Write(params Item[] items) => Assert.All(items, item => feed.Writer.TryWrite(item));
 

@@ -35,15 +35,16 @@ public sealed class ClientFeedEndpointTests : IAsyncLifetime
         var nodeBuilder = Host.CreateEmptyApplicationBuilder(new());
         var section = CreateSection(
             ("Id", "1"), ("Listen", $"{address}"), ("Peers:1", $"{relay.Address}"), ("AllowInMemoryStorage", "true"));
-        nodeBuilder.Services.AddRaft(section, new Bank()).ServeClients();
+        nodeBuilder.Services.AddRaft(section).AddStateMachine(new Bank()).ServeClients();
         node = nodeBuilder.Build();
 
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        builder.Services.AddRouting().AddRaftClient(CreateSection(("Addresses:0", $"{relay.Address}")), new Bank());
+        builder.Services.AddRouting().AddRaftClient(CreateSection(("Addresses:0", $"{relay.Address}"))).AddStateMachine(new Bank());
         app = builder.Build();
-        app.MapRaftFeed<Accounts, long, long>("/events", (accounts, _) => accounts["ada"], (item, _) => item.Result);
-        app.MapRaftFeed<Accounts, long, long>("/fragile", (accounts, _) => accounts["ada"], (item, _) => item.Result / item.Command);
+        app.MapRaftFeed<Accounts>("/events", (accounts, _) => accounts["ada"], (item, _) => item.Result);
+        app.MapRaftFeed<Accounts>(
+            "/fragile", (accounts, _) => accounts["ada"], (item, _) => (long)item.Result! / ((Plain<long>)item.Command).Value);
     }
 
     public async Task InitializeAsync()
@@ -94,8 +95,7 @@ public sealed class ClientFeedEndpointTests : IAsyncLifetime
         .AddInMemoryCollection(values.Append(("Cluster", "bank")).Append(("RequestTimeout", $"{Limit}")).ToDictionary())
         .Build();
 
-    private Task<long> DepositAsync(long amount) =>
-        node.Services.GetRequiredService<IRaftClient<Accounts, long, long>>().ProposeAsync(amount);
+    private Task<long> DepositAsync(long amount) => node.Services.GetPlainClient<Accounts, long, long>().ProposeAsync(amount);
 
     /// <remarks>Like a browser, it reconnects if the server ends a silent response, which happens on a slow machine.</remarks>
     private async Task<List<string>> ReadUntilCurrentAsync(string path)
@@ -116,7 +116,7 @@ public sealed class ClientFeedEndpointTests : IAsyncLifetime
     }
 
     /// <summary>All deposits are for Ada. The other accounts only make the state large.</summary>
-    private sealed class Bank : JsonStateMachine<Accounts, long, long>
+    private sealed class Bank : PlainStateMachine<Accounts, long, long>
     {
         public override Accounts InitialState { get; } =
             Enumerable.Range(0, 1_800).ToImmutableDictionary(number => $"{number}".PadLeft(1_000), _ => 0L).Add("ada", 0);

@@ -151,18 +151,18 @@ public sealed class DashboardTests : IDisposable
         await using var app = await StartDashboard();
         Assert.Contains(">No leader in term 0</h2>", await http.GetStringAsync($"{url}/raft/dashboard"), StringComparison.Ordinal);
 
-        await app.Services.GetRequiredService<RaftNode>().DisposeAsync();
+        await app.Services.GetNode().DisposeAsync();
         Assert.Contains(">S1 has stopped</h2>", await http.GetStringAsync($"{url}/raft/dashboard"), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Halted_leader_is_shown_as_down_without_the_text_of_its_error()
     {
-        await using var app = CreateApplication((services, raft) => services.AddRaft(raft, new HaltingStateMachine()),
+        await using var app = CreateApplication((services, raft) => services.AddRaft(raft).AddStateMachine(new HaltingStateMachine()),
             "StopHostOnFailure=false", "MinElectionTimeout=00:00:00.1");
         app.MapRaftDashboard();
         await app.StartAsync();
-        var node = app.Services.GetRequiredService<RaftNode<int, string, int>>();
+        var node = app.Services.GetPlainNode<int, string, int>();
         await Assert.ThrowsAsync<ObjectDisposedException>(() => node.ProposeAsync("secret"));
 
         var page = await http.GetStringAsync($"{url}/raft/dashboard");
@@ -211,7 +211,7 @@ public sealed class DashboardTests : IDisposable
     }
 
     /// <summary>Stands for a bug in RxRaft: only its own exception halts a node, and the constructor of that is internal.</summary>
-    private sealed class HaltingStateMachine : JsonStateMachine<int, string, int>
+    private sealed class HaltingStateMachine : PlainStateMachine<int, string, int>
     {
         public override int InitialState => 0;
 

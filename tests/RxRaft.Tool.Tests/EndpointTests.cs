@@ -98,12 +98,12 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromHours(1));
         builder.Configuration.AddCommandLine(["Raft:Cluster=test", "Raft:Id=1", $"Raft:Listen={address}", $"Raft:Peers:1={address}"]);
         builder.Configuration["Raft:AllowInMemoryStorage"] = "true";
-        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), ListStateMachine.Instance);
+        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(ListStateMachine.Instance);
         builder.Services.AddAuthorization().AddAuthorizationBuilder().AddPolicy("allow", policy => policy.RequireAssertion(_ => true));
         await using var app = builder.Build();
         app.MapRaft(new() { OperatorPolicy = "allow" });
         await app.StartAsync();
-        var node = app.Services.GetRequiredService<RaftNode<LanguageExt.Arr<string>, string, int>>();
+        var node = app.Services.GetPlainNode<LanguageExt.Arr<string>, string, int>();
         for (var i = 0; i < 20; i++) await node.ProposeAsync(new('x', 1_000_000));      // more than the buffers of a connection take
         await using var download = await http.GetStreamAsync($"{otherUrl}/raft/backup");
 

@@ -25,7 +25,7 @@ public sealed class SlowStartTests
             "Raft:Id=1", $"Raft:Listen=127.0.0.1:{ports[1]}", $"Raft:DataDirectory={directory.FullName}",
             $"Raft:Peers:1=127.0.0.1:{ports[1]}", $"Raft:Peers:2=127.0.0.1:{ports[2]}",
         ]);
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Flags());
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new FlagStore());
         builder.Services.AddHostedService(_ => service).AddAuthorizationBuilder().AddPolicy("all", all => all.RequireAssertion(_ => true));
         await using var app = builder.UseRaftEarlyStart().Build();
         app.MapGroup("/admin").MapRaft(new() { OperatorPolicy = "all" });
@@ -57,7 +57,7 @@ public sealed class SlowStartTests
             $"Urls={url}", "hostBuilder:reloadConfigOnChange=false", "Logging:Console:LogLevel:Default=None", "Raft:Cluster=flags",
             "Raft:Id=1", $"Raft:Listen=127.0.0.1:{ports[1]}", $"Raft:Peers:1=127.0.0.1:{ports[1]}", "Raft:AllowInMemoryStorage=true",
         ]).UseRaftEarlyStart();
-        builder.Services.AddHostedService(_ => service).AddRaft(builder.Configuration.GetSection("Raft"), new Flags());
+        builder.Services.AddHostedService(_ => service).AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new FlagStore());
         builder.Services.AddAuthorizationBuilder().AddPolicy("nobody", nobody => nobody.RequireAssertion(_ => false));
         await using var app = builder.Build();
         app.Use((context, next) => context.Request.QueryString.HasValue ? Results.StatusCode(418).ExecuteAsync(context) : next(context));
@@ -79,14 +79,11 @@ public sealed class SlowStartTests
     public async Task Silo_whose_endpoints_would_wait_for_a_quorum_is_refused()
     {
         var builder = WebApplication.CreateSlimBuilder(["hostBuilder:reloadConfigOnChange=false"]);
-        builder.Services.AddKeyedSingleton("orleans-silo", CreatePart(new Flags())).AddRaft(_ => { });
+        builder.Services.AddKeyedSingleton<RaftStateMachine>("orleans-silo", new FlagStore()).AddRaft(_ => { });
         await using var app = builder.Build();
 
         Assert.Contains("builder.UseRaftEarlyStart()", Assert.Throws<InvalidOperationException>(() => app.MapRaft()).Message);
     }
-
-    private static RaftPart CreatePart<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> machine) =>
-        new RaftPart<TState, TCommand, TResult>("orleans", machine);
 
     private sealed class WaitingService : IHostedLifecycleService
     {

@@ -11,7 +11,13 @@ public sealed class StatusTextTests
 
         var lines = StatusText.Format(new()
         {
-            Cluster = "flags", Leader = 1, Term = 1, FeatureLevel = 2, LibraryLevel = 1, Node = members[0].Node!, Members = members,
+            Cluster = "flags",
+            Leader = 1,
+            Term = 1,
+            FeatureLevel = 2,
+            LibraryLevel = 1,
+            Node = members[0].Node!,
+            Members = members,
         });
 
         Assert.Equal(["S2 has no snapshot at feature level 2 yet: do not raise MinFeatureLevel."], lines.Skip(4));
@@ -25,7 +31,13 @@ public sealed class StatusTextTests
 
         var text = string.Join('\n', StatusText.Format(new()
         {
-            Cluster = "flags", Leader = null, Term = 1, FeatureLevel = 1, LibraryLevel = 1, Node = own.Node!, Members = members,
+            Cluster = "flags",
+            Leader = null,
+            Term = 1,
+            FeatureLevel = 1,
+            LibraryLevel = 1,
+            Node = own.Node!,
+            Members = members,
         }));
 
         Assert.Matches("S2 +- +slow .*\nS3 +- +unreachable .*\nS2: runs, but is too slow.*\nS3: does not answer S1$", text);
@@ -33,7 +45,10 @@ public sealed class StatusTextTests
 
     private static MemberStatus CreateMember(ulong id, int snapshotLevel) => new()
     {
-        Id = id, IsVoter = true, Lag = 0, LastContactSeconds = 0,
+        Id = id,
+        IsVoter = true,
+        Lag = 0,
+        LastContactSeconds = 0,
         Node = new()
         {
             Id = id,

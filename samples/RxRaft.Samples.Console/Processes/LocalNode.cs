@@ -18,7 +18,7 @@ internal sealed class LocalNode : IAsyncDisposable
     private readonly FileStorage storage;
     private readonly TcpTransport transport;
     private readonly Journal? journal;
-    private readonly RaftNode<long, long, long> node;
+    private readonly RaftNode node;
     private readonly Stopwatch stopwatch = Stopwatch.StartNew();
     private readonly ISubject<EventLine> events = Subject.Synchronize(new ReplaySubject<EventLine>(MaxReplayedEvents));
     private readonly CompositeDisposable subscriptions = [];
@@ -193,7 +193,7 @@ internal sealed class LocalNode : IAsyncDisposable
     {
         NodeCommand.Propose(var times) => Invariant($"the count is {await ProposeAsync(times).ConfigureAwait(false)}"),
         NodeCommand.ReadCount =>
-            Invariant($"{await node.ReadAsync(current => current, stopping.Token).ConfigureAwait(false)}"),
+            Invariant($"{await node.GetClient<long>().ReadStateAsync(stopping.Token).ConfigureAwait(false)}"),
         NodeCommand.ShowState => $"{GetStatus()}",
         NodeCommand.TransferLeadership(var target) =>
             await DescribeAsync(node.TransferLeadershipAsync(target, stopping.Token)).ConfigureAwait(false),
@@ -212,7 +212,7 @@ internal sealed class LocalNode : IAsyncDisposable
 
     /// <summary>Proposes a number of commands, all at once, and returns the count after the last of them.</summary>
     private async Task<long> ProposeAsync(int times) =>
-        (await Task.WhenAll(Enumerable.Range(0, times).Select(_ => node.ProposeAsync(1, stopping.Token)))
+        (await Task.WhenAll(Enumerable.Range(0, times).Select(_ => node.GetClient<long>().ProposeAsync(new Add(1), stopping.Token)))
             .ConfigureAwait(false)).Max();
 
     private string SetPeerAddress(NodeId peer, EndPoint address)

@@ -11,11 +11,8 @@ internal static class SimulatedClusterExtensions
     public static SimulatedClusterOptions WithCounter(this SimulatedClusterOptions options) =>
         (options with { Protocol = options.Protocol with { Snapshots = FrequentSnapshots } }).WithStateMachine(new Counter());
 
-    public static RaftNode<long, long, long> GetCounterNode(this SimulatedCluster cluster, NodeId node) =>
-        cluster.GetNode<long, long, long>(node);
-
     /// <summary>Returns the count of a running node.</summary>
-    public static long GetCount(this SimulatedCluster cluster, NodeId node) => Counter.GetLocalCount(cluster.GetCounterNode(node));
+    public static long GetCount(this SimulatedCluster cluster, NodeId node) => Counter.GetLocalCount(cluster[node]);
 
     public static void CrashIfRunning(this SimulatedCluster cluster, NodeId node)
     {
@@ -35,8 +32,8 @@ internal static class SimulatedClusterExtensions
     {
         if (!cluster.IsRunning(node)) return;
 
-        var counter = cluster.GetCounterNode(node);
-        Range(0, count).Iter(_ => counter.ProposeAsync(1).ToObservable().Subscribe(_ => { }, _ => { }));
+        var counter = cluster.GetClient<long>(node);
+        Range(0, count).Iter(_ => counter.ProposeAsync(new Add(1)).ToObservable().Subscribe(_ => { }, _ => { }));
     }
 
     /// <summary>Isolates the leader of the latest term, if there is one.</summary>

@@ -88,8 +88,8 @@ internal static class ConnectionCommands
     public static CommandPlan Info(Request request)
     {
         var sections = toSeq(Enumerable.Range(0, request.ArgumentCount).Select(request.GetKeyword)).Strict();
-        return new CommandPlan.LocalAsync(async (session, _) => Reply.From(session.Node.FormatInfo(
-            sections, session.Server, await session.Server.GetHealthAsync().ConfigureAwait(false))));
+        return new CommandPlan.LocalAsync(async (session, _) => Reply.From(await session.Node.FormatInfoAsync(
+            sections, session.Server, await session.Server.GetHealthAsync().ConfigureAwait(false)).ConfigureAwait(false)));
     }
 
     /// <summary>Every node is a "master", which means to clients that it accepts writes.</summary>

@@ -46,7 +46,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
         timeout.CancelAfter(Timeout);
         var configuration = ClusterConfiguration.Of(1, 2, 3);
         var transports = new List<TcpTransport>();
-        var nodes = new List<RaftNode<Store, ChangeBatch, Seq<ChangeResult>>>();
+        var nodes = new List<RaftNode>();
         try
         {
             transports.AddRange(configuration.Members.Select(createTransport ?? CreateTransport));
@@ -86,7 +86,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
     private static TcpTransport CreateTransport(NodeId node) =>
         TcpTransport.Start(new(new ClusterName("warmup"), node, new IPEndPoint(IPAddress.Loopback, 0)));
 
-    private static Task<Seq<ChangeResult>> WriteAsync(
-        RaftNode<Store, ChangeBatch, Seq<ChangeResult>> node, CancellationToken cancellationToken) => node.ProposeAsync(
-        new ChangeBatch(0, Seq1<Change>(new Change.Increment(Key.FromText("warmup"), 1))), cancellationToken);
+    private static Task<Seq<ChangeResult>> WriteAsync(RaftNode node, CancellationToken cancellationToken) =>
+        node.GetClient<Store>().ProposeAsync(
+            new ChangeBatch(0, Seq1<Change>(new Change.Increment(Key.FromText("warmup"), 1))), cancellationToken);
 }

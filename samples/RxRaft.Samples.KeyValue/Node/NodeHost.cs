@@ -28,7 +28,7 @@ internal static class NodeHost
         services.AddSingleton<StoreNode>();
         services.AddSingleton<RespServer>();
         services.AddHostedService(provider => provider.GetRequiredService<RespServer>());
-        services.AddRaft(raft => Configure(raft, options), new StoreStateMachine());
+        services.AddRaft(raft => Configure(raft, options)).AddStateMachine(new StoreStateMachine());
         services.AddHealthChecks().AddRaft();
         services.AddHostedService<FailoverWarmup>();
         services.AddSingleton<IHostLifetime>(provider =>

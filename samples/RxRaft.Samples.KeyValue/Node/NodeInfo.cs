@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO;
 using System.Linq;
 using System.Text;
+using System.Threading.Tasks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace RxRaft.Samples.KeyValue;
@@ -14,8 +15,9 @@ internal static class NodeInfo
     /// <param name="sections">Names in upper case; empty for all sections.</param>
     /// <param name="server">Knows the connected clients.</param>
     /// <param name="health">Result of the node's health check.</param>
-    public static string FormatInfo(this StoreNode node, Seq<string> sections, RespServer server, HealthReportEntry health)
+    public static async Task<string> FormatInfoAsync(this StoreNode node, Seq<string> sections, RespServer server, HealthReportEntry health)
     {
+        var store  = await node.ReadLatestStoreAsync().ConfigureAwait(false);
         var status = node.Raft.Status;
         var all = Seq<(string Name, Seq<(string, object)> Fields)>(
             ("Server", GetServerFields(node)),
@@ -24,7 +26,7 @@ internal static class NodeInfo
             ("Replication", GetReplicationFields()),
             ("Raft", GetRaftFields(node, status, health)),
             ("Cluster", Seq1(("cluster_enabled", (object)0))),
-            ("Keyspace", GetKeyspaceFields(node.LatestStore)));
+            ("Keyspace", GetKeyspaceFields(store)));
         var selected = sections.IsEmpty || sections.Exists(name => name is "ALL" or "DEFAULT" or "EVERYTHING")
             ? all
             : all.Filter(section => sections.Contains(section.Name.ToUpperInvariant()));

@@ -1,44 +1,37 @@
+using System.Threading.Tasks;
+
 namespace RxRaft.Samples.KeyValue;
 
-/// <summary>Gives the services of this process access to the Raft node, once its host has started it.</summary>
-internal sealed class StoreNode : IDisposable
+/// <summary>What the services of this process need of their Raft node.</summary>
+internal sealed class StoreNode
 {
-    private readonly IDisposable subscription;
-    private RaftNode<Store, ChangeBatch, Seq<ChangeResult>>? raft;
-
-    /// <param name="started">Emits the node when it has started.</param>
-    public StoreNode(StoreOptions options, IObservable<RaftNode<Store, ChangeBatch, Seq<ChangeResult>>> started)
+    public StoreNode(StoreOptions options, IRaftNode raft, IRaftClient<Store> client)
     {
-        Options      = options;
+        (Options, Raft, Client) = (options, raft, client);
         WriteBatcher = new WriteBatcher(this.ProposeAsync, options.RequestTimeout);
-        subscription = started.Subscribe(node => raft = node, _ => { });
     }
 
     public StoreOptions Options { get; }
 
-    /// <exception cref="InvalidOperationException">The node has not started.</exception>
-    public RaftNode<Store, ChangeBatch, Seq<ChangeResult>> Raft => raft ?? throw new InvalidOperationException(
-        "The Raft node has not started. Use it only after its host has started");
+    public IRaftNode Raft { get; }
+
+    public IRaftClient<Store> Client { get; }
 
     /// <summary>Combines the writes of all clients.</summary>
     public WriteBatcher WriteBatcher { get; }
 
-    /// <summary>The latest store that this node has applied. Other nodes may have a newer one.</summary>
+    /// <summary>Returns the latest store that this node has applied. Other nodes may have a newer one.</summary>
     /// <remarks>Empty before the node's first entry, and after its stop.</remarks>
-    public Store LatestStore
+    public async Task<Store> ReadLatestStoreAsync()
     {
-        get
+        if (Raft.Status.AppliedIndex.Value == 0) return Store.Empty;        // the read would wait for the first entry
+        try
         {
-            try
-            {
-                return raft?.ReadStale().State ?? Store.Empty;
-            }
-            catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
-            {
-                return Store.Empty;
-            }
+            return (await Client.ReadStaleStateAsync().ConfigureAwait(false)).State;
+        }
+        catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
+        {
+            return Store.Empty;
         }
     }
-
-    public void Dispose() => subscription.Dispose();
 }

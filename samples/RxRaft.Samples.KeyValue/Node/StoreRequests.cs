@@ -22,8 +22,7 @@ internal static class StoreRequests
         try
         {
             var batch = new ChangeBatch(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), changes);
-            return await node.Raft.ProposeAsync(batch, timeout.Token)
-                .ConfigureAwait(false);
+            return await node.Client.ProposeAsync(batch, timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -53,7 +52,7 @@ internal static class StoreRequests
         using var timeout = new CancellationTokenSource(node.Options.RequestTimeout);
         try
         {
-            return await node.Raft.ReadAsync(store => store, timeout.Token).ConfigureAwait(false);
+            return await node.Client.ReadStateAsync(timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -88,7 +87,7 @@ internal static class StoreRequests
                     .FirstAsync(status => status.Role is not NodeRole.Leader || CountReplicas(status, index) >= minCount)
                     .ToTask(timeout.Token).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is OperationCanceledException || node.Raft.Completion.IsCompleted)
+        catch (Exception)
         {
             // Timeout, or the node has stopped: returns the count reached so far.
         }
@@ -120,7 +119,7 @@ internal static class StoreRequests
                 .ConfigureAwait(false);
             return true;
         }
-        catch (Exception failure) when (failure is OperationCanceledException || node.Raft.Completion.IsCompleted)
+        catch (Exception)
         {
             return false;
         }

@@ -35,7 +35,7 @@ internal static class NodeProgram
             $"{options.NodeId}: process {Environment.ProcessId}, clients {options.ClientEndPoint}, data {options.DataDirectory}")
             .ConfigureAwait(false);
         await host.WaitForShutdownAsync().ConfigureAwait(false);
-        return host.Services.GetRequiredService<RaftNode>().Completion.Exception is { } failures
+        return host.Services.GetRequiredService<IRaftNode>().Completion.Exception is { } failures
             ? Fail(errors, $"{options.NodeId} has halted: {StartupFailure.ToSingleLine(failures.GetBaseException().Message)}", 1)
             : 0;
     }

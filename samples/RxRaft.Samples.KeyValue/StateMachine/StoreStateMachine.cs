@@ -4,7 +4,7 @@ using System.Globalization;
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>Applies the commands of the log to the store.</summary>
-internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<ChangeResult>>
+internal sealed class StoreStateMachine : RaftStateMachine<Store>
 {
     /// <summary>Maximum length of one value.</summary>
     public const int MaxValueBytes = 1 << 20;
@@ -23,25 +23,21 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
     public static readonly ChangeResult Ok = new ChangeResult.Ok();
     public static readonly ChangeResult NoValue = new ChangeResult.NoValue();
 
-    public Store InitialState => Store.Empty;
+    public override Store InitialState => Store.Empty;
 
-    public bool FreesMemory(ChangeBatch command) =>
-        command.Changes.ForAll(change => change is Change.Delete or Change.GetAndDelete or Change.SetLifetime);
-
-    public ISerializer<Store> StateSerializer { get; } = new StoreSerializer();
-
-    public ISerializer<ChangeBatch> CommandSerializer { get; } = new ChangeBatchSerializer();
-
-    public ISerializer<Seq<ChangeResult>> ResultSerializer { get; } = new ChangeResultsSerializer();
+    public override bool FreesMemory(ICommand<Store> command) =>
+        command is ChangeBatch(_, var changes)
+        && changes.ForAll(change => change is Change.Delete or Change.GetAndDelete or Change.SetLifetime);
 
     /// <summary>The other members are indexes of the values. Comparing them would only take time.</summary>
-    public object GetComparedValue(Store state) => (state.Values, state.Now);
+    public override object GetComparedValue(Store state) => (state.Values, state.Now);
 
     /// <summary>An empty batch at each deadline, so that keys expire; and every second before it, so that TTL counts down.</summary>
-    public Option<Timer<ChangeBatch>> GetNextTimer(Store state) => state.NextDeadline.Map(deadline =>
-        new Timer<ChangeBatch>(TimeSpan.FromMilliseconds(Math.Min(deadline, state.Now + MaxClockAge)), new(0, Seq<Change>())));
+    public override RaftTimer<Store>? GetNextTimer(Store state) => state.NextDeadline.Case is long deadline
+        ? At(TimeSpan.FromMilliseconds(Math.Min(deadline, state.Now + MaxClockAge)), new ChangeBatch(0, Seq<Change>()))
+        : null;
 
-    public (Store State, Seq<ChangeResult> Result) Apply(Store store, ChangeBatch batch, ApplyContext context)
+    public static (Store State, Seq<ChangeResult> Result) ApplyBatch(Store store, ChangeBatch batch, ApplyContext context)
     {
         var newStore = store.AdvanceClock(context.ElapsedTime.Ticks / TimeSpan.TicksPerMillisecond, MaxRemovalsPerBatch);
         var results  = new ChangeResult[batch.Changes.Count];
@@ -57,6 +53,11 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
             || text.Span is [(byte)'-', >= (byte)'1' and <= (byte)'9', ..])
             ? number
             : None;
+
+    protected override ISerializer<T>? CreateSerializer<T>() =>
+        new StoreSerializer() as ISerializer<T>
+        ?? new ChangeBatchSerializer() as ISerializer<T>
+        ?? new ChangeResultsSerializer() as ISerializer<T>;
 
     /// <summary>Converts a date to a duration, by the clock of the node that received it. A wrong clock affects only this key.</summary>
     private static Change WithDuration(Change change, long receivedAt) =>

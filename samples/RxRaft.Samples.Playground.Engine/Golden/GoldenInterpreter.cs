@@ -183,7 +183,7 @@ internal sealed class GoldenInterpreter(
         node, $"put {key} {value}", GetStore(cluster, node).ProposeAsync(new KeyValueCommand.Put(key, value)), _ => "done");
 
     private Action Get(SimulatedCluster cluster, NodeId node, string key) => () => ReportResult(
-        node, $"get {key}", GetStore(cluster, node).ReadAsync(state => state.Find(key)), value => value.IfNone("no value"));
+        node, $"get {key}", GetStore(cluster, node).ReadStateAsync(), state => state.Find(key).IfNone("no value"));
 
     private Action ChangeMembers(SimulatedCluster cluster, NodeId node, Seq<NodeId> voters) => () =>
     {
@@ -208,8 +208,7 @@ internal sealed class GoldenInterpreter(
         _ => throw Unreachable.Case(outcome),
     };
 
-    private static RaftNode<StringMap, KeyValueCommand, Option<string>> GetStore(SimulatedCluster cluster, NodeId node) =>
-        cluster.GetNode<StringMap, KeyValueCommand, Option<string>>(node);
+    private static IRaftClient<StringMap> GetStore(SimulatedCluster cluster, NodeId node) => cluster.GetClient<StringMap>(node);
 
     /// <summary>Reports the result of a client request when it completes. The script does not wait for it.</summary>
     private void ReportResult<T>(NodeId node, string request, Task<T> task, Func<T, string> describe)

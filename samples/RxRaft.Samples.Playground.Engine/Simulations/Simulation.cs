@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.IO;
+using System.Text.Json;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -89,9 +90,9 @@ public sealed class Simulation : ITimeline
     {
         try
         {
-            return KeyValueStateMachine.Instance.CommandSerializer.Deserialize(command.Bytes).ToString();
+            return KeyValueStateMachine.Instance.CommandSerializer.Deserialize(command.Bytes).ToString()!;
         }
-        catch (Exception exception) when (exception is IOException or InvalidDataException or FormatException)
+        catch (Exception exception) when (exception is JsonException or IOException or InvalidDataException or FormatException)
         {
             return null;
         }

@@ -30,15 +30,15 @@ internal static class DashboardEndpoints
 
     /// <exception cref="RaftRequestException">The node has not started.</exception>
     public static async Task<IResult> GetPage(
-        IServiceProvider nodeServices, Func<HttpContext, Task<bool>> maySeeParts, HttpContext http, CancellationToken aborted)
+        IServiceProvider nodeServices, Func<HttpContext, Task<bool>> maySeeData, HttpContext http, CancellationToken aborted)
     {
         var node = nodeServices.GetRequiredService<HostedOperators>().Handler;
         var (status, history) = await node.Status.CollectWithHistoryAsync(aborted).ConfigureAwait(false);
-        var showsParts = await maySeeParts(http).ConfigureAwait(false);
+        var showsData = await maySeeData(http).ConfigureAwait(false);
         var model = new DashboardModel(status, history, DateTimeOffset.UtcNow)
         {
-            Parts = showsParts ? PartReports.Create(node.Node, MaxRows) : null,
-            Jobs = showsParts ? [.. RaftJobOperations.GetJobs(node.Node)] : [],
+            Tables = showsData ? TableReports.Create(node.Node, MaxRows) : null,
+            Jobs = showsData ? [.. RaftJobOperations.GetJobs(node.Node)] : [],
             End = node.Node.Completion switch { { IsFaulted: true } => "halted", { IsCompleted: true } => "stopped", _ => null },
 
             // Relative, so that it also works behind a proxy that removes a prefix.

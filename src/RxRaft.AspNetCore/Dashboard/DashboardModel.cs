@@ -25,10 +25,10 @@ internal sealed record DashboardModel(ClusterStatus Status, ClusterHistory Histo
     /// <summary>The URL of the folder with the page's files, relative to the page.</summary>
     public string FilePrefix { get; init; } = "";
 
-    /// <summary>The tables of the parts; null if the caller may not see them.</summary>
-    public IReadOnlyList<PartReport>? Parts { get; init; }
+    /// <summary>The tables of the state machines; null if the caller may not see them.</summary>
+    public IReadOnlyList<TableReport>? Tables { get; init; }
 
-    /// <summary>Empty if the caller may not see the parts.</summary>
+    /// <summary>Empty if the caller may not see the tables.</summary>
     public IReadOnlyList<JobStatus> Jobs { get; init; } = [];
 
     /// <summary>Those with a problem come first, so that none is hidden among many healthy ones.</summary>
@@ -100,7 +100,9 @@ internal sealed record DashboardModel(ClusterStatus Status, ClusterHistory Histo
     };
 
     public static string FormatLevels(ClientStatus client) =>
-        client.MaxFeatureLevel == 0 ? Missing : Invariant($"{client.Part} {client.MinFeatureLevel} to {client.MaxFeatureLevel}").Trim();
+        client.MaxFeatureLevel == 0
+            ? Missing
+            : Invariant($"{client.StateMachine} {client.MinFeatureLevel} to {client.MaxFeatureLevel}").Trim();
 
     public string FormatTime(DateTimeOffset time) => time.UtcDateTime.Date == Now.UtcDateTime.Date
         ? Invariant($"{time.UtcDateTime:HH:mm:ss}")

@@ -12,10 +12,10 @@ using Microsoft.Extensions.Options;
 namespace RxRaft.AspNetCore;
 
 /// <summary>Serves a feed as server-sent events. It reads the next item only when the connection has room, so it queues nothing.</summary>
-internal sealed class FeedEndpoint<TState, TCommand, TResult>(
+internal sealed class FeedEndpoint<TState>(
     TimeProvider time, FeedLog log,
-    Func<HttpContext, FeedStart, CancellationToken, IAsyncEnumerable<FeedItem<TState, TCommand, TResult>>> read,
-    Func<TState, HttpContext, object?> projectReset, Func<FeedItem<TState, TCommand, TResult>.Applied, HttpContext, object?> projectApplied)
+    Func<HttpContext, FeedStart, CancellationToken, IAsyncEnumerable<FeedItem<TState>>> read,
+    Func<TState, HttpContext, object?> projectReset, Func<FeedItem<TState>.Applied, HttpContext, object?> projectApplied)
 {
     /// <summary>A node that is cut off sends no marks. The browser then reconnects, and a load balancer can choose another node.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(10);
@@ -54,13 +54,13 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
 
     private static JsonSerializerOptions CreateOptions(IServiceProvider services)
     {
-        var machine = services.GetService<RegisteredStateMachine<TState, TCommand, TResult>>()?.Value;
+        var machine = services.GetService<RegisteredStateMachine<TState>>()?.Value;
         var options = new JsonSerializerOptions(services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions);
-        options.AddConvertersOf(machine?.GetJsonOptions() ?? FallbackContracts.DefaultOptions).MakeReadOnly();
+        options.AddConvertersOf(machine?.JsonOptions ?? FallbackContracts.DefaultOptions).MakeReadOnly();
         return options;
     }
 
-    /// <summary>A typed command is written with its stored name, so that a browser can tell it from others.</summary>
+    /// <summary>A command is written with its stored name, so that a browser can tell it from others.</summary>
     private static Type GetWrittenType(object data) => data is ICommand<TState> ? typeof(ICommand<TState>) : typeof(object);
 
     private static TimeSpan GetLifetime(HttpContext http, TimeProvider time) =>
@@ -140,13 +140,13 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
     }
 
     /// <returns>The exception of the projection or of its serialization; null if there was none.</returns>
-    private Exception? Write(FeedItem<TState, TCommand, TResult> item, HttpContext http, EventWriter events)
+    private Exception? Write(FeedItem<TState> item, HttpContext http, EventWriter events)
     {
         try
         {
-            if (item is FeedItem<TState, TCommand, TResult>.Reset reset)
+            if (item is FeedItem<TState>.Reset reset)
                 events.Write("reset", item.Position, projectReset(reset.State, http));
-            else if (item is not FeedItem<TState, TCommand, TResult>.Applied applied)
+            else if (item is not FeedItem<TState>.Applied applied)
                 events.Write("caught-up", item.Position, data: null);
             else if (projectApplied(applied, http) is { } data)
                 events.Write("applied", item.Position, data, GetWrittenType(data));

@@ -73,7 +73,7 @@ internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host,
     private string? FindTrustProblem(HttpContext http, TlsPeer peer)
     {
         var (credentials, handshake) = (Credentials, http.Features.Get<ITlsHandshakeFeature>()!);
-        return peer.CheckAgain(credentials, host.Time.GetUtcNow()).Case as string
+        return peer.FindTrustProblem(credentials, host.Time.GetUtcNow())
             ?? TlsPolicy.FindProblem(handshake.Protocol, handshake.NegotiatedCipherSuite ?? default, credentials.Options.MinimumVersion);
     }
 }

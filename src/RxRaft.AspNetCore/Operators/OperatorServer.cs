@@ -80,7 +80,7 @@ internal sealed partial class OperatorServer(
         if (services.GetService<RaftSettings>() is { } settings) builder.Services.AddSingleton(settings);
         builder.Services.AddSingleton<IHostLifetime, NoSignals>()
             .Configure<HostOptions>(own => own.ShutdownTimeout = TimeSpan.FromSeconds(1))
-            .AddSingleton(services.GetRequiredService<RaftOperations>())
+            .AddSingleton(services.GetRequiredService<RaftOperations>().WithoutStart())
             .AddSingleton(services.GetRequiredService<HostedOperators>())
             .AddSingleton(services.GetRequiredService<NodeHistory>())
             .AddRoutingCore()
@@ -111,7 +111,7 @@ internal sealed partial class OperatorServer(
     {
         try
         {
-            var endpoints = new RaftEndpoints(services.GetRequiredService<RaftOperations>());
+            var endpoints = new RaftEndpoints(services.GetRequiredService<RaftOperations>().WithoutStart());
             await endpoints.CheckStop(node: null, wait, http, aborted).ConfigureAwait(false);
             return Answer(isGood: true);
         }

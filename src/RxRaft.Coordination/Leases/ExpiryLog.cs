@@ -12,18 +12,17 @@ internal static partial class ExpiryLog
 
     /// <summary>Writes one message for all leases that have expired since a state. Never fails.</summary>
     /// <returns>The number of those that have held something.</returns>
-    public static int Write<TState, TCommand, TResult>(
-        ILogger logger, string part, ILeaseStateMachine<TState, TCommand, TResult> machine, TState before, List<LeaseId> expired)
+    public static int Write<TState>(ILogger logger, string name, LeaseStateMachine<TState> machine, TState before, List<LeaseId> expired)
     {
         try
         {
             var owners = expired.Select(Describe).OfType<string>().ToList();
-            if (owners.Count > 0) logger.OwnersExpired(failure: null, part, Join(owners));
+            if (owners.Count > 0) logger.OwnersExpired(failure: null, name, Join(owners));
             return owners.Count;
         }
         catch (Exception failure)
         {
-            logger.OwnersExpired(failure, part, "unknown");
+            logger.OwnersExpired(failure, name, "unknown");
             return expired.Count;
         }
 
@@ -54,6 +53,7 @@ internal static partial class ExpiryLog
     }
 
     [LoggerMessage(97, LogLevel.Warning,
-        "In the part '{Part}', the leases of these owners have expired, because they have died, hang or are cut off: {Owners}")]
-    private static partial void OwnersExpired(this ILogger logger, Exception? failure, string part, string owners);
+        "In the state machine '{StateMachine}', the leases of these owners have expired, "
+        + "because they have died, hang or are cut off: {Owners}")]
+    private static partial void OwnersExpired(this ILogger logger, Exception? failure, string stateMachine, string owners);
 }

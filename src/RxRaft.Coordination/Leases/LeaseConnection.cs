@@ -1,5 +1,4 @@
 using System.Reactive.Concurrency;
-using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -12,23 +11,22 @@ internal sealed record LeaseConnection(
     Func<LeaseCommand.Renew, CancellationToken, IObservable<LeaseResult?>> RenewInMemory,
     Func<LeaseCommand, CancellationToken, IObservable<LeaseResult>> Propose)
 {
-    public static LeaseConnection ForRemote<TState, TCommand, TResult>(
-        RaftClient<TState, TCommand, TResult> client, ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler)
+    public static LeaseConnection ForRemote<TState>(IRaftClient<TState> client, LeaseStateMachine<TState> machine, IScheduler scheduler)
     {
+        var channel = RemoteStateChannel<TState>.Find(client)!;
         return Create(RenewInMemoryAsync, client.ProposeAsync, machine, scheduler);
 
         async Task<LeaseResult?> RenewInMemoryAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken)
         {
-            var outcome = await client.TryRenewAsync(RenewalFormat.WriteRequest(renew), cancellationToken).ContinueInline();
+            var outcome = await channel.TryRenewAsync(RenewalFormat.WriteRequest(renew), cancellationToken).ContinueInline();
             return outcome.HasResult ? RenewalFormat.ReadReply(outcome.GetResult()) : null;
         }
     }
 
-    public static LeaseConnection Create<TState, TCommand, TResult>(
+    public static LeaseConnection Create<TState>(
         Func<LeaseCommand.Renew, CancellationToken, Task<LeaseResult?>> renewInMemory,
-        Func<TCommand, CancellationToken, Task<TResult>> propose, ILeaseStateMachine<TState, TCommand, TResult> machine,
+        Func<ICommand<TState, LeaseResult>, CancellationToken, Task<LeaseResult>> propose, LeaseStateMachine<TState> machine,
         IScheduler scheduler) => new(
-        (renew, cancellationToken) => PartClient.Request(() => renewInMemory(renew, cancellationToken), scheduler),
-        (command, cancellationToken) =>
-            PartClient.Request(() => propose(machine.Wrap(command), cancellationToken), scheduler).Select(machine.Unwrap));
+        (renew, cancellationToken) => RequestRetries.Request(() => renewInMemory(renew, cancellationToken), scheduler),
+        (command, cancellationToken) => RequestRetries.Request(() => propose(machine.Wrap(command), cancellationToken), scheduler));
 }

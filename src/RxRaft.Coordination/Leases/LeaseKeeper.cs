@@ -10,9 +10,10 @@ using System.Threading;
 
 namespace RxRaft.Coordination;
 
-/// <summary>Keeps the one lease that a process has in a part, and reports a loss before the cluster ends the lease. Thread-safe.</summary>
+/// <summary>Renews this process's lease in one state machine, and reports a loss before the cluster ends it. Thread-safe.</summary>
 /// <remarks>
-/// After <c>AddLeasePart</c>, inject it with the name of the part as the key. It opens the lease for the first claim, and closes it after
+/// After <c>AddLeaseStateMachine</c>, inject it with the name of that state machine as the key.
+/// It opens the lease for the first claim, and closes it after
 /// about a lifetime without claims. It does not need the thread pool.
 /// </remarks>
 [Experimental("RXRAFT002")]
@@ -64,20 +65,19 @@ public sealed class LeaseKeeper : IDisposable
     internal MonotonicTime Now => new(clock.Elapsed);
 
     /// <summary>Creates a keeper in a process without a host.</summary>
-    /// <param name="client">A client of a part that the nodes have added with <c>AddLeasePart</c>.</param>
-    /// <param name="stateMachine">That of the part.</param>
+    /// <param name="client">A client that has the state machine.</param>
+    /// <param name="stateMachine">The nodes have added it with <c>AddLeaseStateMachine</c>.</param>
     /// <param name="options">The lifetime of the leases.</param>
     /// <param name="scheduler">Runs the renewals. Dispose of it, and of the client, after the keeper.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
-    public static LeaseKeeper Create<TState, TCommand, TResult>(
-        RaftClient<TState, TCommand, TResult> client, ILeaseStateMachine<TState, TCommand, TResult> stateMachine, LeaseOptions options,
-        LeaseScheduler scheduler)
+    public static LeaseKeeper Create<TState>(
+        RaftClient client, LeaseStateMachine<TState> stateMachine, LeaseOptions options, LeaseScheduler scheduler)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(stateMachine);
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(scheduler);
-        var connection = LeaseConnection.ForRemote(client, stateMachine, scheduler);
+        var connection = LeaseConnection.ForRemote(client.GetClient<TState>(), stateMachine, scheduler);
         var holder = client.Sender.Pool.Ids.Create();
         return new(connection, holder, SystemProcess.Name, options, stateMachine.RenewalsPerLifetime, scheduler);
     }
@@ -112,7 +112,7 @@ public sealed class LeaseKeeper : IDisposable
     }
 
     /// <summary>Keeps a lease without attaching anything to it. Emits when it is held, and then when it is lost.</summary>
-    /// <remarks>The subscriber must acknowledge the tokens that the part issues to the lease.</remarks>
+    /// <remarks>The subscriber must acknowledge the tokens that the state machine issues to the lease.</remarks>
     internal IObservable<(LeaseHandle Handle, string? LossReason)> Hold() => Observable.Create<(LeaseHandle, string?)>(observer =>
     {
         // Either function may be called before Add has returned.

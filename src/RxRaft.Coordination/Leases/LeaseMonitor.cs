@@ -7,9 +7,8 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Coordination;
 
-/// <summary>Runs the <see cref="LeaseWatch"/> of a part while its node leads. Thread-safe. It does not need the thread pool.</summary>
-internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler)
-    : ILeaseRenewer
+/// <summary>Runs the <see cref="LeaseWatch"/> of a state machine while its node leads. Thread-safe. It needs no thread pool.</summary>
+internal sealed class LeaseMonitor<TState>(LeaseStateMachine<TState> machine, IScheduler scheduler) : ILeaseRenewer
 {
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100), PausePerLease = TimeSpan.FromMicroseconds(20);
 
@@ -18,7 +17,7 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
 
     private readonly Lock gate = new();
     private readonly IStopwatch clock = scheduler.StartStopwatch();
-    private volatile RaftNode<TState, TCommand, TResult>? node;
+    private volatile StateMachineNode<TState>? node;
     private IPeerRequests? peers;
     private LeaseWatch watch = new(default, machine.RenewalsPerLifetime);
     private Task[] proposals = [];
@@ -36,7 +35,7 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
     /// <summary>Begins the work, which ends with the node.</summary>
     /// <param name="started">The node.</param>
     /// <param name="peerRequests">Carries renewals to the leader. Without it, a follower renews nothing in memory.</param>
-    public void Start(RaftNode<TState, TCommand, TResult> started, IPeerRequests? peerRequests = null)
+    public void Start(StateMachineNode<TState> started, IPeerRequests? peerRequests = null)
     {
         peers = peerRequests;
         node = started;
@@ -58,7 +57,7 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
 
         // After this timeout a silent leader is being replaced, and the next one needs a renewal in the log.
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var request = peers.RenewAsync(leader, follower.Part, RenewalFormat.WriteRequest(renew), timeout.Token);
+        var request = peers.RenewAsync(leader, follower.MachineName, RenewalFormat.WriteRequest(renew), timeout.Token);
         var expired = new TaskCompletionSource();
         using (scheduler.Schedule(state.WriteRoundTimeout, expired.SetResult))
             await Task.WhenAny(request, expired.Task).ContinueInline();
@@ -94,7 +93,7 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
         return result;
     }
 
-    private async Task TryProposeAsync(RaftNode<TState, TCommand, TResult> leader, LeaseCommand command)
+    private async Task TryProposeAsync(StateMachineNode<TState> leader, LeaseCommand command)
     {
         try
         {
@@ -108,14 +107,14 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
 
     private TimeSpan GetPause(long tick) => tick == 0 ? TimeSpan.Zero : MinPause + Table.Entries.Count * PausePerLease;
 
-    private void Check(RaftNode<TState, TCommand, TResult> leader, TState before, TState after)
+    private void Check(StateMachineNode<TState> leader, TState before, TState after)
     {
         SetDeadlines(leader);
         var expired = ExpiryLog.FindExpired(machine.GetLeases(before), machine.GetLeases(after));
         if (expired.Count > 0) leader.Runtime.Threads.Observers.Run(() => OnExpired(before, expired));
     }
 
-    private void SetDeadlines(RaftNode<TState, TCommand, TResult> leader)
+    private void SetDeadlines(StateMachineNode<TState> leader)
     {
         if (leader.State is not { LeaseEnd.IsSome: true, CurrentTerm: var term }) return;
 

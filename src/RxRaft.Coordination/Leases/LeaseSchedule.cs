@@ -5,7 +5,7 @@ using Next = RxRaft.Decision<RxRaft.Coordination.LeaseSchedule, RxRaft.Coordinat
 
 namespace RxRaft.Coordination;
 
-/// <summary>Decides when a process opens, renews, loses and closes its lease in one part, and when it may rely on a claim.</summary>
+/// <summary>Decides when a process opens, renews, loses and closes its lease in a state machine, and when it may rely on a claim.</summary>
 /// <remarks>
 /// §6.4.1: a lease counts from the time when its request was sent, because the cluster has received it later. Nothing depends on the
 /// state of a connection, and a lease that is lost never comes back (CURATOR-696).

@@ -7,7 +7,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace RxRaft.Coordination;
 
-/// <summary>The leases of a part, their claims, and the counter of its fencing tokens. Immutable. Serialize it as JSON.</summary>
+/// <summary>The leases of a state machine, their claims, and the counter of its fencing tokens. Immutable. Serialize it as JSON.</summary>
 /// <remarks>
 /// Begin each command with <see cref="Advance"/> or <see cref="Apply"/>, and call <see cref="GetNextTimer"/> and <see cref="ApplyRestore"/>
 /// from the methods with these names. A process has one lease, and all that it holds is a claim that is attached to that lease, as in etcd.
@@ -77,7 +77,7 @@ public sealed record LeaseTable
     public static IReadOnlyList<string> Columns { get; } = ["process", "age", "lease"];
 
     /// <summary>The generated JSON contracts of this type, <see cref="LeaseCommand"/> and <see cref="LeaseResult"/>.</summary>
-    /// <remarks>A part that has a JSON context must put these before it, because that context cannot see their members.</remarks>
+    /// <remarks>A state machine that has a JSON context must put these before it, because that context cannot see their members.</remarks>
     public static IJsonTypeInfoResolver JsonContracts => LeaseJson.Default;
 
     /// <summary>Returns whether a lifetime is from 1 s to 1 h.</summary>
@@ -89,7 +89,7 @@ public sealed record LeaseTable
     /// <summary>Returns whether a lease or a claim has this id.</summary>
     public bool Contains(LeaseId id) => Claims.ContainsKey(id) || Entries.ContainsKey(id);
 
-    /// <summary>Returns the cells of <see cref="Columns"/> for a <see cref="PartTable"/>. <c>rxraft revoke</c> takes the id.</summary>
+    /// <summary>Returns the cells of <see cref="Columns"/> for a <see cref="StateTable"/>. <c>rxraft revoke</c> takes the id.</summary>
     /// <param name="id">A lease, or a claim. The age of a claim counts from its first fencing token, if it has one.</param>
     /// <param name="now">The current wall-clock time.</param>
     /// <exception cref="KeyNotFoundException">Neither a lease nor a claim has this id.</exception>
@@ -168,13 +168,13 @@ public sealed record LeaseTable
         };
     }
 
-    /// <summary>Returns the timer that lets leases expire. There is none while all holders renew.</summary>
-    /// <param name="wrap">The state machine's <see cref="ILeaseStateMachine{TState, TCommand, TResult}.Wrap"/>.</param>
-    public Option<Timer<TCommand>> GetNextTimer<TCommand>(Func<LeaseCommand, TCommand> wrap)
+    /// <summary>Returns the timer that lets leases expire. It is null while all holders renew.</summary>
+    /// <param name="wrap">The state machine's <see cref="LeaseStateMachine{TState}.Wrap"/>.</param>
+    public RaftTimer<TState>? GetNextTimer<TState>(Func<LeaseCommand, ICommand<TState>> wrap)
     {
         ArgumentNullException.ThrowIfNull(wrap);
         var due = Durations.Min(NextCheck, PauseEnd);
-        return due == TimeSpan.MaxValue ? None : new Timer<TCommand>(due, wrap(new LeaseCommand.Expire()));
+        return due == TimeSpan.MaxValue ? null : new RaftTimer<TState>(due, wrap(new LeaseCommand.Expire()));
     }
 
     /// <summary>Refuses all further renewals of the leases. They stay for one lifetime, since their holders may still be at work.</summary>
@@ -252,7 +252,7 @@ public sealed record LeaseTable
     private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Open(LeaseCommand.Open open, ApplyContext context)
     {
         var problem = Contains(open.Lease) || !IsValidLifetime(open.Lifetime) ? "A lease needs a new id, and a lifetime from 1 s to 1 h"
-            : Entries.Count >= MaxLeases ? $"This part has its maximum of {MaxLeases} leases: use one provider in each process"
+            : Entries.Count >= MaxLeases ? $"This state machine has its maximum of {MaxLeases} leases: use one provider in each process"
             : FindTokenProblem(open.SeenToken).Case as string;
         if (problem is not null) return Refuse(problem);
 

@@ -18,16 +18,16 @@ public sealed class RaftSettings
     /// <summary>Enough for a connected process to get a change, try it, and report.</summary>
     private static readonly TimeSpan ReportTime = TimeSpan.FromSeconds(2);
 
-    private readonly IRaftClient<SettingsState, SettingsCommand, SettingsResult> client;
+    private readonly IRaftClient<SettingsState> client;
     private readonly SettingsCalls calls;
     private readonly RaftProcess process;
 
-    internal RaftSettings(IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsCalls calls, RaftProcess process) =>
+    internal RaftSettings(IRaftClient<SettingsState> client, SettingsCalls calls, RaftProcess process) =>
         (this.client, this.calls, this.process) = (client, calls, process);
 
     /// <summary>All settings of the cluster, now and after changes, with the rules of <c>IRaftClient.Observe</c>.</summary>
     public IObservable<IReadOnlyDictionary<string, string>> Values =>
-        client.Observe(SettingsPart.Values).Select(latest => latest.Values);
+        client.Observe(SettingsStateMachine.Values).Select(latest => latest.Values);
 
     /// <summary>Reads all settings of the cluster linearizably, sorted by key. Other sources of the configuration are left out.</summary>
     /// <exception cref="RaftRequestException">The read has timed out, or was rejected.</exception>

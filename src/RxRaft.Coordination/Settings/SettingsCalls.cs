@@ -8,8 +8,7 @@ using Microsoft.Extensions.Options;
 namespace RxRaft.Coordination;
 
 /// <summary>The client's side and the node's side of two calls: to try a change, and to report a rejection. Thread-safe.</summary>
-internal sealed class SettingsCalls(
-    IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsValidator validator, ILogger logger)
+internal sealed class SettingsCalls(IRaftClient<SettingsState> client, SettingsValidator validator, ILogger logger)
 {
     /// <summary>Enough for three names, even if JSON escapes every character.</summary>
     private const int MaxReportBytes = 8 << 10;
@@ -17,10 +16,7 @@ internal sealed class SettingsCalls(
     /// <summary>A client that may only read must not fill the log with copies of a report that is not applied yet.</summary>
     private readonly ConcurrentDictionary<(long Revision, bool IsCausedByChange), bool> forwarding = [];
 
-    private static ISerializer<SettingsCommand> Serializer => SettingsStateMachine.Instance.CommandSerializer;
-
-    private RaftClient<SettingsState, SettingsCommand, SettingsResult>? Remote =>
-        client as RaftClient<SettingsState, SettingsCommand, SettingsResult>;
+    private RemoteStateChannel<SettingsState>? Remote => RemoteStateChannel<SettingsState>.Find(client);
 
     /// <summary>Says why the options of this process or of a node reject a change. Empty if they accept it.</summary>
     public async Task<string> FindProblemAsync(SettingsState state, SettingsCommand command, CancellationToken cancellationToken)
@@ -35,18 +31,18 @@ internal sealed class SettingsCalls(
     /// <remarks>A remote client leaves the command to a node, so that it needs no permission to change the settings.</remarks>
     public void Report(SettingsCommand.Reject report) => _ = TryReportAsync(report);
 
-    /// <inheritdoc cref="PartCall{TState}"/>
+    /// <inheritdoc cref="StateCall{TState}"/>
     public Either<RequestOutcome.Rejected, byte[]> Answer(SettingsState state, ReadOnlyMemory<byte> request, ClientAccess caller)
     {
-        var command = SettingsPart.Sign(Serializer.Deserialize(request), caller);
+        var command = SettingsStateMachine.Sign(SettingsStateMachine.Instance.CommandSerializer.Deserialize(request), caller);
         if (command is SettingsCommand.Reject reject)
         {
-            var hasEffect = !ReferenceEquals(SettingsStateMachine.Instance.Apply(state, command, context: default).State, state);
+            var hasEffect = !ReferenceEquals(command.Apply(state, context: default).State, state);
             if (hasEffect && request.Length <= MaxReportBytes) _ = ForwardAsync(reject);
             return System.Array.Empty<byte>();
         }
 
-        if (caller.Check(SettingsPart.Name, isWrite: true) is { } refusal) return refusal;
+        if (caller.Check(SettingsStateMachine.Instance.Name, isWrite: true) is { } refusal) return refusal;
         if (validator.FindProblem(state, command) is not { } invalid) return System.Array.Empty<byte>();
 
         // Any other exception may quote what only the node should know, such as a file that the setup has read.
@@ -74,7 +70,7 @@ internal sealed class SettingsCalls(
             Task sent = Remote is { } remote ? remote.CallAsync(report, CancellationToken.None) : client.ProposeInternalAsync(report);
             await sent.ConfigureAwait(false);
         }
-        catch (Exception failure) when (PartClient.IsTemporary(failure) || failure is ObjectDisposedException)
+        catch (Exception failure) when (RequestRetries.IsTemporary(failure) || failure is ObjectDisposedException)
         {
             // The writer no longer waits. The health check of the process still shows the rejection.
         }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Json.Serialization;
 
 namespace RxRaft.Coordination;
 
@@ -7,22 +6,27 @@ namespace RxRaft.Coordination;
 internal sealed record Setting(string Key, string? Value);
 
 /// <summary>A command of the <see cref="SettingsStateMachine"/>.</summary>
-[JsonDerivedType(typeof(Change), "change"), JsonDerivedType(typeof(Undo), "undo"), JsonDerivedType(typeof(Reject), "reject")]
-internal abstract record SettingsCommand
+internal abstract record SettingsCommand : ICommand<SettingsState, SettingsResult>
 {
     private SettingsCommand() { }
 
     /// <summary>The revision on which options have tried it. It is outdated after a later change of one of its top sections.</summary>
     public long CheckedRevision { get; init; } = long.MaxValue;
 
+    public (SettingsState State, SettingsResult Result) Apply(SettingsState state, ApplyContext context) =>
+        SettingsStateMachine.ApplyCommand(state, this, context);
+
     /// <summary>The content of a <see cref="SettingsChange"/>.</summary>
     /// <param name="Writes">In their order. One without a value removes its key and all keys below it.</param>
+    [RaftCommand("change")]
     public sealed record Change(ImmutableList<Setting> Conditions, ImmutableList<Setting> Writes, string Author = "") : SettingsCommand;
 
     /// <summary>Gives the keys of an earlier change the values that they had before it.</summary>
+    [RaftCommand("undo")]
     public sealed record Undo(long Revision, string Author) : SettingsCommand;
 
     /// <summary>Tells the writer of a change that a running process has not taken it.</summary>
+    [RaftCommand("reject")]
     public sealed record Reject(long Revision, RejectionReport Report) : SettingsCommand;
 }
 

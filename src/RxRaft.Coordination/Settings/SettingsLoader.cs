@@ -14,7 +14,7 @@ namespace RxRaft.Coordination;
 
 /// <summary>Keeps the <see cref="SettingsProvider"/> current, holds back the start of the host until it is, and reports outages.</summary>
 internal sealed class SettingsLoader(
-    IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsProvider provider, SettingsValidator validator,
+    IRaftClient<SettingsState> client, SettingsProvider provider, SettingsValidator validator,
     SettingsCalls calls, RaftProcess process, ILogger logger)
     : IHostedLifecycleService, IHealthCheck, IDisposable
 {
@@ -142,7 +142,7 @@ internal sealed class SettingsLoader(
         using var timeout = new LinkedTimeout(StaleReadTimeout, process.Time, cancellationToken);
         try
         {
-            var (_, state) = await client.ReadStaleAsync(SettingsPart.State, timeout.Token).ConfigureAwait(false);
+            var (_, state) = await client.ReadStaleAsync(SettingsStateMachine.State, timeout.Token).ConfigureAwait(false);
             OnStaleState(state);
             logger.SettingsNotAwaited(TextFormat.Invariant($"those of revision {state.Revision}, which may be old"), obstacle);
         }
@@ -295,7 +295,7 @@ internal sealed class SettingsLoader(
         var problem = "the cluster does not answer";
         try
         {
-            var revision = await client.ReadAsync(SettingsPart.Revision, timeout.Token).ConfigureAwait(false);
+            var revision = await client.ReadAsync(SettingsStateMachine.Revision, timeout.Token).ConfigureAwait(false);
             problem = "a later change has not arrived, or a listener blocks it";
             await WaitForRevisionAsync(revision, timeout.Token).ConfigureAwait(false);
             return null;

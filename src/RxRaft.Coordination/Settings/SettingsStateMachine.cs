@@ -6,8 +6,9 @@ using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<str
 namespace RxRaft.Coordination;
 
 /// <summary>A replicated dictionary with compare-and-set, and a bounded history.</summary>
-internal sealed class SettingsStateMachine()
-    : JsonStateMachine<SettingsState, SettingsCommand, SettingsResult>(SettingsJson.Default.Options)
+/// <param name="answer">Answers the calls of remote clients.</param>
+internal sealed class SettingsStateMachine(StateCall<SettingsState>? answer = null)
+    : RaftStateMachine<SettingsState>(SettingsJson.Default.Options)
 {
     /// <summary>All values fit into one command, and with the history into one frame, even if JSON escapes every character.</summary>
     public const int MaxTotalLength = 128 << 10, MaxHistoryLength = 256 << 10;
@@ -22,21 +23,63 @@ internal sealed class SettingsStateMachine()
 
     public static readonly SettingsStateMachine Instance = new();
 
+    public static readonly RaftQuery<SettingsState, long> Revision = new("revision", state => state.Revision);
+
+    /// <summary>For a stale read, which needs a query.</summary>
+    public static readonly RaftQuery<SettingsState, SettingsState> State = new("state", state => state);
+
+    /// <summary>The values without their history. They travel as a state, whose serializer keeps the comparer of the keys.</summary>
+    public static readonly RaftQuery<SettingsState, SettingsState> Values =
+        new RaftQuery<SettingsState, SettingsState>("values", state => SettingsState.Empty with { Values = state.Values })
+        {
+            ResultSerializer = Instance.StateSerializer,
+        }.ChangedBy<SettingsCommand.Change>().ChangedBy<SettingsCommand.Undo>();
+
+    public override string Name => "settings";
+
     public override SettingsState InitialState => SettingsState.Empty;
 
-    // All commands pass a shortage: the state has a limit of its own, and a setting may be the remedy.
-    public override bool FreesMemory(SettingsCommand command) => true;
+    internal override CommandAdmission<SettingsState> Admit => (command, client) => Right<ICommand<SettingsState>>(Sign(command, client));
 
-    public override (SettingsState State, SettingsResult Result) Apply(SettingsState state, SettingsCommand command, ApplyContext context)
+    internal override StateCall<SettingsState>? Answer => answer;
+
+    /// <summary>Returns the history, newest first.</summary>
+    public static List<SettingsHistoryEntry> DescribeHistory(SettingsState state) =>
+    [
+        .. from step in state.WalkBack()
+           let change = step.Change
+           let keys = change.Replaced.ConvertAll(old => new ChangedSetting(old.Key, old.Value, step.After.GetValueOrDefault(old.Key)))
+           select new SettingsHistoryEntry(change.Number, change.Date, change.Author, keys, change.Rejection),
+    ];
+
+    /// <summary>Puts the name from a client's certificate before what the client says of itself.</summary>
+    public static SettingsCommand Sign(ICommand<SettingsState> command, ClientAccess client)
     {
-        return command switch
+        return client.Name is null ? (SettingsCommand)command : command switch
+        {
+            SettingsCommand.Change change => change with { Author = Prefix(change.Author) },
+            SettingsCommand.Undo undo => undo with { Author = Prefix(undo.Author) },
+            SettingsCommand.Reject reject => reject with { Report = reject.Report with { Process = Prefix(reject.Report.Process) } },
+            _ => throw Unreachable.Case(command),
+        };
+
+        string Prefix(string claimed) => $"{client.Name} ({claimed})";
+    }
+
+    public static (SettingsState State, SettingsResult Result) ApplyCommand(
+        SettingsState state, SettingsCommand command, ApplyContext context) => command switch
         {
             SettingsCommand.Change change => Change(state, change, context),
             SettingsCommand.Undo undo => Undo(state, undo, context),
             SettingsCommand.Reject reject => Reject(state, reject),
             _ => throw Unreachable.Case(command),
         };
-    }
+
+    // All commands pass a shortage: the state has a limit of its own, and a setting may be the remedy.
+    public override bool FreesMemory(ICommand<SettingsState> command) => true;
+
+    public override IEnumerable<StateTable> Describe(SettingsState state, DateTimeOffset now) =>
+        [new("values", ["key", "value"], state.Values.Select(pair => new[] { pair.Key, pair.Value }))];
 
     /// <summary>Removes all settings from a clone, as one change that can be undone.</summary>
     /// <remarks>They would override the files of the clone, and could lead it to the databases of the original.</remarks>

@@ -2,7 +2,7 @@ using System.Reactive.Concurrency;
 
 namespace RxRaft.Coordination;
 
-/// <summary>The part of the workers, as cold observables. Each subscription makes one attempt.</summary>
+/// <summary>The state machine of the workers, as cold observables. Each subscription makes one attempt.</summary>
 internal interface IWorkerConnection
 {
     IObservable<WorkerResult> Propose(WorkerCommand command);
@@ -11,11 +11,11 @@ internal interface IWorkerConnection
 }
 
 /// <param name="results">Delivers the results of commands.</param>
-internal sealed class WorkerConnection(IRaftClient<WorkerTable, WorkerCommand, WorkerResult> client, IScheduler results) : IWorkerConnection
+internal sealed class WorkerConnection(IRaftClient<WorkerTable> client, IScheduler results) : IWorkerConnection
 {
     public IObservable<WorkerResult> Propose(WorkerCommand command) =>
-        PartClient.Request(() => client.ProposeInternalAsync(command), results);
+        RequestRetries.Request(() => client.ProposeInternalAsync(command), results);
 
     public IObservable<T> Observe<TArgument, T>(RaftQuery<WorkerTable, TArgument, T> query, TArgument argument) =>
-        client.Observe(query, argument);
+        client.Observe(query.For(argument));
 }

@@ -55,15 +55,16 @@ public sealed class RaftWorkers : IDisposable
 
     /// <summary>Observes the live members of a group, in the order of their ids, without joining it.</summary>
     /// <returns>
-    /// The current list and later ones, with the rules of <see cref="IRaftClient{TState, TCommand, TResult}.Observe"/>. A member that has
+    /// The current list and later ones, with the rules of <see cref="IRaftClient{TState}.Observe"/>. A member that has
     /// died stays until its lease expires. During an outage nothing arrives, so do not decide by this list where work may run.
     /// </returns>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
-    public IObservable<IReadOnlyList<GroupMember>> ObserveMembers(string group) => Observe(WorkersPart.Members, group, members => members);
+    public IObservable<IReadOnlyList<GroupMember>> ObserveMembers(string group) =>
+        Observe(WorkerQueries.Members, group, members => members);
 
     /// <summary>Observes the partitions of a group that have an owner, in the order of their numbers, without joining it.</summary>
     /// <inheritdoc cref="ObserveMembers"/>
-    public IObservable<IReadOnlyList<OwnedPartition>> ObserveOwners(string group) => Observe(WorkersPart.Shares, group, shares =>
+    public IObservable<IReadOnlyList<OwnedPartition>> ObserveOwners(string group) => Observe(WorkerQueries.Shares, group, shares =>
         from share in shares
         from assignment in share.Partitions
         orderby assignment.Number
@@ -82,7 +83,7 @@ public sealed class RaftWorkers : IDisposable
         ArgumentException.ThrowIfNullOrEmpty(job);
         Validate(JobState.GroupPrefix + job);
         JobRecord[] none = [];
-        return services.Observe(WorkersPart.JobHistories, JobState.GroupPrefix + job, ThrowIfForbidden)
+        return services.Observe(WorkerQueries.JobHistories, JobState.GroupPrefix + job, ThrowIfForbidden)
             .Scan((Before: none, After: none), (last, history) => (last.After, history))
             .SelectMany(change => change.After.Except(change.Before))
             .Guard(failure => services.Logger.ObserverFailed(failure, nameof(ObserveJobHistory)));

@@ -1,6 +1,6 @@
 namespace RxRaft.Coordination;
 
-/// <summary>The kinds of <see cref="Alarm"/> that the part <c>workers</c> raises at the leader.</summary>
+/// <summary>The kinds of <see cref="Alarm"/> that the state machine <c>workers</c> raises at the leader.</summary>
 public static class WorkerAlarms
 {
     /// <summary>

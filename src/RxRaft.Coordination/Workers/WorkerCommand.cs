@@ -3,41 +3,52 @@ using System.Text.Json.Serialization;
 namespace RxRaft.Coordination;
 
 /// <summary>A command of the <see cref="WorkerStateMachine"/>. Those of processes may be repeated, or arrive late.</summary>
-[JsonDerivedType(typeof(Report), "report"), JsonDerivedType(typeof(Drain), "drain"), JsonDerivedType(typeof(Review), "review")]
-[JsonDerivedType(typeof(ForLeases), "leases")]
-[JsonDerivedType(typeof(AdvanceJob), "advance-job"), JsonDerivedType(typeof(EndAttempt), "end-attempt")]
-[JsonDerivedType(typeof(ControlJob), "control-job"), JsonDerivedType(typeof(RemoveJob), "remove-job")]
-[JsonDerivedType(typeof(ReviewJobs), "review-jobs")]
-internal abstract record WorkerCommand
+internal abstract record WorkerCommand : ICommand<WorkerTable, WorkerResult>
 {
     private WorkerCommand() { }
+
+    public (WorkerTable State, WorkerResult Result) Apply(WorkerTable state, ApplyContext context) =>
+        WorkerStateMachine.Instance.ApplyWithinLimits(state, this, context);
 
     /// <summary>All that has changed in one process since its last report that was answered.</summary>
     /// <param name="Lease">With a newer one than before, the process keeps its partitions, and gets new tokens for them.</param>
     /// <param name="Sequence">Orders the reports of the process.</param>
     /// <param name="Node">The id of the node in the process; 0 in a client.</param>
+    [RaftCommand("report")]
     public sealed record Report(LeaseId Lease, long Sequence, ulong Node, Arr<MemberReport> Members, Arr<PartitionReport> Partitions)
         : WorkerCommand;
 
     /// <summary>Moves the partitions of the members in a node's process to others, because the node is about to be removed.</summary>
+    [RaftCommand("drain")]
     public sealed record Drain(ulong Node) : WorkerCommand;
 
     /// <summary>The command of the timer that ends the waits of members and partitions.</summary>
+    [RaftCommand("review")]
     public sealed record Review : WorkerCommand;
 
-    public sealed record ForLeases(LeaseCommand Command) : WorkerCommand;
+    [RaftCommand("leases")]
+    public sealed record ForLeases(LeaseCommand Command) : ICommand<WorkerTable, LeaseResult>
+    {
+        public (WorkerTable State, LeaseResult Result) Apply(WorkerTable state, ApplyContext context) =>
+            WorkerStateMachine.ApplyToLeases(state, Command, context);
+    }
 
     /// <summary>Declares a job if it is new, and starts an attempt if one is due. See <see cref="JobInput.Ready"/>.</summary>
     /// <param name="Uptime">The time since the owner's host has started. A new job counts from then, also if the cluster was down.</param>
+    [RaftCommand("advance-job")]
     public sealed record AdvanceJob(JobOwner Owner, JobDefinition Definition, TimeSpan Uptime, JobCalendar? Calendar) : WorkerCommand;
 
+    [RaftCommand("end-attempt")]
     public sealed record EndAttempt(string Group, Guid Holder, AttemptReport Attempt) : WorkerCommand;
 
+    [RaftCommand("control-job")]
     public sealed record ControlJob(string Group, JobAction Action, string Author) : WorkerCommand;
 
+    [RaftCommand("remove-job")]
     public sealed record RemoveJob(string Group) : WorkerCommand;
 
     /// <summary>The command of the timer that makes jobs due and overdue.</summary>
+    [RaftCommand("review-jobs")]
     public sealed record ReviewJobs : WorkerCommand;
 }
 
@@ -74,10 +85,8 @@ internal sealed record PartitionReport(string Group, int Number, long Token)
 }
 
 /// <param name="Problem">Why a whole report is refused, or a job cannot be added or changed.</param>
-/// <param name="Leases">The result of a command for the leases; null for other commands.</param>
 /// <param name="Refusals">The members of a report that cannot join.</param>
-internal sealed record WorkerResult(
-    Option<string> Problem, LeaseResult? Leases = null, JobAnswer? Job = null, Arr<MemberRefusal> Refusals = default)
+internal sealed record WorkerResult(Option<string> Problem, JobAnswer? Job = null, Arr<MemberRefusal> Refusals = default)
 {
     public static readonly WorkerResult Done = new(Option<string>.None);
 }

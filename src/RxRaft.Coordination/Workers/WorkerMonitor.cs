@@ -18,13 +18,13 @@ internal static class WorkerMonitor
         tables.Scan(Survey.Empty, (last, table) => last.Next(table)).Select(Describe);
 
     /// <summary>Counts the partitions of each group in each state. Only at the leader, so that a sum over the nodes is right.</summary>
-    public static IEnumerable<Measurement<int>> Measure(RaftNode<WorkerTable, WorkerCommand, WorkerResult> node) =>
+    public static IEnumerable<Measurement<int>> Measure(StateMachineNode<WorkerTable> node) =>
         from entry in node.Completion.IsCompleted || node.State.Role is not Role.Leader ? [] : node.LatestState.State.Groups.AsEnumerable()
         let counts = entry.Value.GetPartitions().CountBy(partition => partition.State).ToDictionary()
         from state in Enum.GetValues<PartitionState>()
         select new Measurement<int>(
             counts.GetValueOrDefault(state), RaftMetrics.Tag("rxraft.workers.group", entry.Key),
-            RaftMetrics.Tag("rxraft.workers.state", WorkersPart.GetName(state)));
+            RaftMetrics.Tag("rxraft.workers.state", WorkerQueries.GetName(state)));
 
     /// <summary>These states end by themselves in a healthy system, so they must last before they raise the alarm.</summary>
     private static bool IsIdle(PartitionState state) => state is PartitionState.Unowned or PartitionState.Stuck;
@@ -34,7 +34,7 @@ internal static class WorkerMonitor
     private static string? Describe(Survey survey)
     {
         var groups = survey.Groups.Where(group => group.HasFailingWork || group.IdleSamples >= AlarmSamples).ToList();
-        var more = groups.Count > MaxNamedGroups ? $". 'rxraft parts' shows {groups.Count - MaxNamedGroups} more such groups" : "";
+        var more = groups.Count > MaxNamedGroups ? $". 'rxraft tables' shows {groups.Count - MaxNamedGroups} more such groups" : "";
         return groups is [] ? null : string.Join(". ", groups.Take(MaxNamedGroups).Select(group => Describe(survey.Table!, group))) + more;
     }
 

@@ -5,9 +5,9 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RxRaft.Coordination;
 
 /// <summary>Marks services to which the workers were added.</summary>
-internal sealed class WorkerRegistration(RaftClusterBuilder builder)
+internal sealed class WorkerRegistration(RaftBuilder builder)
 {
-    public RaftClusterBuilder Builder => builder;
+    public RaftBuilder Builder => builder;
 
     public List<SingletonRegistration> Singletons { get; } = [];
 

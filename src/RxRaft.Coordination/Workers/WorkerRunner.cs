@@ -107,14 +107,14 @@ internal sealed class WorkerRunner
         return change.Handle.Failure switch
         {
             null => new WorkerInput.LeaseLost(epoch, reason),
-            var cause when cause is LeaseRefusedException || PartClient.IsTemporary(cause) =>
+            var cause when cause is LeaseRefusedException || RequestRetries.IsTemporary(cause) =>
                 new WorkerInput.LeaseFailed(epoch, ToObstacle(cause)),
             var halt => throw halt,
         };
     });
 
     private IObservable<WorkerInput> Observe(int epoch, LeaseId id, LeaseHandle held) => Observable.Create<WorkerInput>(observer => services
-        .Observe(WorkersPart.Assignments, id, cause => observer.OnNext(new WorkerInput.ObservationFailed(epoch, ToObstacle(cause))))
+        .Observe(WorkerQueries.Assignments, id, cause => observer.OnNext(new WorkerInput.ObservationFailed(epoch, ToObstacle(cause))))
         .Do(view =>
         {
             if (view.IsRevoked) services.Leases.Step(new LeaseInput.Ended(id.Number, LeaseTable.EndedText));
@@ -138,7 +138,7 @@ internal sealed class WorkerRunner
             .Select(WorkerInput (result) => result.Problem.Case is string problem
                 ? new WorkerInput.ReportFailed(report.Sequence, new(problem, IsRefusal: true))
                 : new WorkerInput.ReportApplied(report.Sequence, result.Refusals))
-            .Catch((Exception cause) => PartClient.IsTemporary(cause)
+            .Catch((Exception cause) => RequestRetries.IsTemporary(cause)
                 ? Observable.Return(new WorkerInput.ReportFailed(report.Sequence, ToObstacle(cause)))
                 : End(cause));
     }

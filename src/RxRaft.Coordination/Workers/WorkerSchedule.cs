@@ -192,7 +192,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
 
     /// <remarks>The process keeps trying also after a refusal. An exception would stop the host, and perhaps a needed voter.</remarks>
     private Next BackOff(Obstacle obstacle, MonotonicTime now) =>
-        (this with { RetryAt = now + (obstacle.IsRefusal ? RefusalBackoff : PartClient.RetryBackoff) }).Note(obstacle);
+        (this with { RetryAt = now + (obstacle.IsRefusal ? RefusalBackoff : RequestRetries.RetryBackoff) }).Note(obstacle);
 
     private Next Note(Obstacle obstacle)
     {

@@ -24,7 +24,7 @@ internal sealed record WorkerServices(
     /// <summary>The number of runs that have failed in this process, for each group that has any.</summary>
     public ConcurrentDictionary<string, long> Failures { get; } = new(StringComparer.Ordinal);
 
-    /// <inheritdoc cref="PartClient.RetryRequests"/>
+    /// <inheritdoc cref="RequestRetries.RetryRequests"/>
     public IObservable<T> Observe<TArgument, T>(
         RaftQuery<WorkerTable, TArgument, T> query, TArgument argument, Action<Exception>? onFailure = null) =>
         Cluster.Observe(query, argument).RetryRequests(Scheduler, onFailure);

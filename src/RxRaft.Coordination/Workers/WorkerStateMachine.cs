@@ -10,16 +10,20 @@ namespace RxRaft.Coordination;
 internal sealed record WorkerLimits(int Groups = 1_000, int MembersPerGroup = 2_000, int Members = 40_000, int Partitions = 16_384);
 
 /// <summary>Groups of workers, each of which divides its partitions among its live members.</summary>
-internal sealed class WorkerStateMachine(WorkerLimits limits)
-    : JsonStateMachine<WorkerTable, WorkerCommand, WorkerResult>(WorkerJson.Default.Options),
-        ILeaseStateMachine<WorkerTable, WorkerCommand, WorkerResult>
+internal sealed class WorkerStateMachine(WorkerLimits limits) : LeaseStateMachine<WorkerTable>(WorkerJson.Default.Options)
 {
     private const int MaxTextBytes = 256, MaxPartitions = 4_096;
 
+    public static readonly WorkerStateMachine Instance = new(new());
+
+    public override string Name => "workers";
+
     public override WorkerTable InitialState { get; } = new();
 
+    public override IEnumerable<RaftQuery> Queries => WorkerQueries.All;
+
     // All commands pass: the same ones take and release work, and what a process has added is removed with its lease.
-    public override bool FreesMemory(WorkerCommand command) => true;
+    public override bool FreesMemory(ICommand<WorkerTable> command) => true;
 
     /// <summary>Says what is wrong with the arguments of a join.</summary>
     public static Option<string> FindProblem(string group, int partitions, string value) =>
@@ -29,13 +33,11 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
             ? TextFormat.Invariant($"The group '{group}' cannot have {partitions} partitions: use 0 to {MaxPartitions}")
         : Option<string>.None;
 
-    public LeaseTable GetLeases(WorkerTable state) => state.Leases;
+    public override LeaseTable GetLeases(WorkerTable state) => state.Leases;
 
-    public WorkerCommand Wrap(LeaseCommand command) => new WorkerCommand.ForLeases(command);
+    public override ICommand<WorkerTable, LeaseResult> Wrap(LeaseCommand command) => new WorkerCommand.ForLeases(command);
 
-    public LeaseResult Unwrap(WorkerResult result) => result.Leases!;
-
-    public bool IsAllowed(WorkerCommand command, Func<Guid, bool> isOwn) => command switch
+    public override bool IsAllowed(ICommand<WorkerTable> command, Func<Guid, bool> isOwn) => command switch
     {
         WorkerCommand.Report report => isOwn(report.Lease.Holder),
         WorkerCommand.ForLeases(var inner) => inner.IsAllowed(isOwn),
@@ -46,48 +48,51 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
         _ => throw Unreachable.Case(command),
     };
 
-    public IEnumerable<string> DescribeResources(WorkerTable state, LeaseId lease, IEnumerable<LeaseId> claims) =>
+    public override IEnumerable<string> DescribeResources(WorkerTable state, LeaseId lease, IEnumerable<LeaseId> claims) =>
         from member in state.Processes.GetValueOrDefault(lease.Holder)?.Members ?? []
         let count = state.Find(member)!.Owned.Count
         where count > 0
         select count == 1 ? $"work of '{member.Group}'" : TextFormat.Invariant($"{count} partitions of '{member.Group}'");
 
-    public override Option<Timer<WorkerCommand>> GetNextTimer(WorkerTable state)
-    {
-        var timer = state.Leases.GetNextTimer(Wrap);
-        if (!state.Reviews.IsEmpty) Add(new(state.Reviews.Min.Time, new WorkerCommand.Review()));
-        if (!state.JobReviews.IsEmpty) Add(new(state.JobReviews.Min.Time, new WorkerCommand.ReviewJobs()));
-        return timer;
+    public override IEnumerable<StateTable> Describe(WorkerTable state, DateTimeOffset now) => WorkerQueries.Describe(state, now);
 
-        void Add(Timer<WorkerCommand> other) => timer = timer.Match(other.Or, other);
-    }
+    public override RaftTimer<WorkerTable>? GetNextTimer(WorkerTable state) => Earliest(
+        state.JobReviews.IsEmpty ? null : At(state.JobReviews.Min.Time, new WorkerCommand.ReviewJobs()),
+        state.Reviews.IsEmpty ? null : At(state.Reviews.Min.Time, new WorkerCommand.Review()),
+        state.Leases.GetNextTimer<WorkerTable>(Wrap));
 
     public override WorkerTable ApplyRestore(WorkerTable state, bool isClone, ApplyContext context) =>
         JobTable.Restore(state with { Leases = state.Leases.ApplyRestore(context) }, isClone);
 
-    public override (WorkerTable State, WorkerResult Result) Apply(WorkerTable state, WorkerCommand command, ApplyContext context)
-    {
-        var table = state with { Leases = state.Leases.Advance(context) };
-        return command switch
-        {
-            WorkerCommand.Report report => Edit(editor => Report(editor, report)),
-            WorkerCommand.Drain(var node) => Edit(editor => Drain(editor, new(node))),
-            WorkerCommand.Review => Edit(Review),
-            WorkerCommand.ForLeases(var inner) => Edit(editor => ApplyToLeases(editor, inner)),
-            WorkerCommand.AdvanceJob advance => Edit(editor => JobTable.Advance(editor, advance)),
-            WorkerCommand.EndAttempt end => Edit(editor => JobTable.End(editor, end)),
-            WorkerCommand.ControlJob control => Edit(editor => JobTable.Control(editor, control)),
-            WorkerCommand.RemoveJob(var group) => Edit(editor => JobTable.Remove(editor, group)),
-            WorkerCommand.ReviewJobs => Edit(JobTable.Review),
-            _ => throw Unreachable.Case(command),
-        };
+    // A command cannot see the limits of this instance.
+    public override (WorkerTable State, TResult Result) Apply<TResult>(
+        WorkerTable state, ICommand<WorkerTable, TResult> command, ApplyContext context) =>
+        command is WorkerCommand own && ApplyWithinLimits(state, own, context) is (var next, TResult result)
+            ? (next, result)
+            : base.Apply(state, command, context);
 
-        (WorkerTable, WorkerResult) Edit(Func<WorkerEditor, WorkerResult> change)
+    public (WorkerTable State, WorkerResult Result) ApplyWithinLimits(WorkerTable state, WorkerCommand command, ApplyContext context) =>
+        Edit(state, context, editor => command switch
         {
-            var editor = new WorkerEditor(table, context);
-            var result = change(editor);
-            return (editor.Commit(), result);
-        }
+            WorkerCommand.Report report => Report(editor, report),
+            WorkerCommand.Drain(var node) => Drain(editor, new(node)),
+            WorkerCommand.Review => Review(editor),
+            WorkerCommand.AdvanceJob advance => JobTable.Advance(editor, advance),
+            WorkerCommand.EndAttempt end => JobTable.End(editor, end),
+            WorkerCommand.ControlJob control => JobTable.Control(editor, control),
+            WorkerCommand.RemoveJob(var group) => JobTable.Remove(editor, group),
+            WorkerCommand.ReviewJobs => JobTable.Review(editor),
+            _ => throw Unreachable.Case(command),
+        });
+
+    public static (WorkerTable State, LeaseResult Result) ApplyToLeases(WorkerTable state, LeaseCommand command, ApplyContext context) =>
+        Edit(state, context, editor => ApplyToLeases(editor, command));
+
+    private static (WorkerTable, TResult) Edit<TResult>(WorkerTable state, ApplyContext context, Func<WorkerEditor, TResult> change)
+    {
+        var editor = new WorkerEditor(state with { Leases = state.Leases.Advance(context) }, context);
+        var result = change(editor);
+        return (editor.Commit(), result);
     }
 
     /// <remarks>Half a surrogate pair does not survive the encoding.</remarks>
@@ -112,7 +117,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
     }
 
     /// <remarks>All dead members are removed before a group is balanced, so no partition goes to one of them.</remarks>
-    private static WorkerResult ApplyToLeases(WorkerEditor table, LeaseCommand command)
+    private static LeaseResult ApplyToLeases(WorkerEditor table, LeaseCommand command)
     {
         var before = table.Leases;
         (table.Leases, var ended, var result) = table.Leases.Apply(command, table.Context);
@@ -130,7 +135,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
             foreach (var (name, group) in table.State.Groups)
                 foreach (var number in group.Records.Keys)
                     table.Edit(name).Recheck(number);
-        return new(None, result);
+        return result;
     }
 
     /// <summary>Moves a process that has lost its lease to its next one. It keeps its partitions, with new tokens.</summary>
@@ -184,7 +189,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
             return None;
         }
 
-        if (member is null && Admit(table, report) is { IsSome: true } problem) return problem;
+        if (member is null && AdmitMember(table, report) is { IsSome: true } problem) return problem;
         if (member is null) table.Edit(name).Join(report, lease.Holder, table.Leases.Entries[lease].Lifetime);
         var failedCheck = report.FailedCheck is null ? null : ForeignNames.Clean(report.FailedCheck);
         table.Edit(name).SetReadiness(id, report.HasWork && report.Partitions > 0, failedCheck);
@@ -192,7 +197,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
     }
 
     /// <summary>Makes sure that the group of a new member exists, or says which limit prevents the join.</summary>
-    private Option<string> Admit(WorkerEditor table, MemberReport report)
+    private Option<string> AdmitMember(WorkerEditor table, MemberReport report)
     {
         var name = report.Member.Group;
         if (FindProblem(name, report.Partitions, report.Value) is { IsSome: true } invalid) return invalid;

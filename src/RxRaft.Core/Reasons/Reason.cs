@@ -35,9 +35,9 @@ public abstract record Reason
     public sealed record AddressRecorded(NodeId Node, string Address) : Reason;
 
     /// <summary>The leader has appended the entry that activates a state machine, or a higher feature level of it.</summary>
-    /// <param name="Part">The name of the part; empty for the main state machine.</param>
+    /// <param name="StateMachine">The name of the state machine; empty for the main one.</param>
     /// <param name="Level">The new level, from 1.</param>
-    public sealed record FeatureLevelRaised(string Part, int Level) : Reason;
+    public sealed record FeatureLevelRaised(string StateMachine, int Level) : Reason;
 
     /// <summary>The state machine threw an exception for a command. The state is unchanged.</summary>
     /// <param name="Index">The index of the command.</param>

@@ -15,8 +15,8 @@ internal static class ReasonText
         Reason.NodeRejected r => $"{r.Node} rejected: {Format(r.Cause)}",
         Reason.LibraryLevelRaised r => TextFormat.Invariant($"Library level raised to {r.Level}"),
         Reason.AddressRecorded r => $"The address of {r.Node} is now {r.Address}",
-        Reason.FeatureLevelRaised { Part: PartLevel.Main } r => TextFormat.Invariant($"Feature level raised to {r.Level}"),
-        Reason.FeatureLevelRaised r => TextFormat.Invariant($"The part '{r.Part}' is active at feature level {r.Level}"),
+        Reason.FeatureLevelRaised { StateMachine: StateMachineLevel.Main } r => TextFormat.Invariant($"Feature level raised to {r.Level}"),
+        Reason.FeatureLevelRaised r => TextFormat.Invariant($"The state machine '{r.StateMachine}' is active at feature level {r.Level}"),
         Reason.CommandFailed r => $"Command at {r.Index} failed and changed nothing: {r.Problem}",
         Reason.ResultsDropped r => $"Results in the snapshot at {r.Index} were dropped, so a repeated request may get none: {r.Problem}",
         Reason.TimeoutsChanged r => $"Using the cluster's timeouts: {r.Timeouts}"

@@ -24,7 +24,7 @@ public sealed record Alarm
         || Kind == AlarmKind.TimerHangs || Kind == AlarmKind.OutboxStuck || Kind == AlarmKind.UpgradeFailed;
 }
 
-/// <summary>The kind of an <see cref="Alarm"/>. A part can declare further kinds.</summary>
+/// <summary>The kind of an <see cref="Alarm"/>. A state machine can declare further kinds.</summary>
 /// <param name="Name">Identifies the kind in the status, in logs and in metrics. ASCII letters and digits, in PascalCase.</param>
 public sealed record AlarmKind(string Name)
 {
@@ -83,7 +83,7 @@ public sealed record AlarmKind(string Name)
 
     /// <summary>
     /// The node has tried <c>UpgradeState</c> on its data. That has thrown, has not returned for a minute, or has given a state that fails
-    /// the check of a snapshot. No level rises, no new part becomes active, and the cluster serves as before.
+    /// the check of a snapshot. No level rises, no new state machine becomes active, and the cluster serves as before.
     /// </summary>
     /// <remarks>
     /// Roll back to the previous release, deploy a corrected one, or correct the data with commands. The node tries again when its data
@@ -98,7 +98,7 @@ public sealed record AlarmKind(string Name)
     /// <summary>The states have reached three quarters of <see cref="Limits.MaxStateBytes"/>. All commands are still accepted.</summary>
     /// <remarks>
     /// Remove data, or restart the nodes one by one with more memory, and with a higher limit if you have set one.
-    /// <c>rxraft status</c> shows the size of each part.
+    /// <c>rxraft status</c> shows the size of each state.
     /// </remarks>
     public static readonly AlarmKind StateNearlyFull = new(nameof(StateNearlyFull));
 

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -47,6 +48,7 @@ public abstract record ClusterConfiguration
 
     /// <summary>What the cluster has agreed on besides its members. Equality ignores it; storage and transports must keep it.</summary>
     [Experimental("RXRAFT001")]
+    [JsonIgnore]        // an application may send a NodeStatus as JSON
     public ClusterMetadata Metadata { get; init; } = ClusterMetadata.Empty;
 
     /// <summary>Whether both configurations have the same voters and learners.</summary>

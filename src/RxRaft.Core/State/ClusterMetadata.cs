@@ -31,8 +31,9 @@ public sealed record ClusterMetadata(
     /// <remarks>The first entry of a cluster sets it to 0 unless all members have a main state machine. Later it never falls.</remarks>
     public int FeatureLevel { get; init; } = 1;
 
-    /// <summary>The other active parts. Entries name a part by its position, from 1, so parts are only appended.</summary>
-    public IReadOnlyList<PartLevel> Parts { get; init => field = value.ToValueList(); } = ValueList<PartLevel>.Empty;
+    /// <summary>The active ones besides the main one. Entries name each by its position, from 1, so they are only appended.</summary>
+    public IReadOnlyList<StateMachineLevel> StateMachines { get; init => field = value.ToValueList(); } =
+        ValueList<StateMachineLevel>.Empty;
 
     /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
     public NodeAddresses Addresses { get; init; } = [];
@@ -45,7 +46,7 @@ public sealed record ClusterMetadata(
 
     /// <summary>
     /// The configuration entry that the latest restore or recovery has appended; zero if there was none. At that entry, each node calls
-    /// <see cref="IStateMachine{TState, TCommand, TResult}.ApplyRestore"/>.
+    /// <c>RaftStateMachine.ApplyRestore</c>.
     /// </summary>
     public LogIndex RestoreIndex { get; init; }
 
@@ -60,7 +61,7 @@ public sealed record ClusterMetadata(
     public bool IsEmpty => LibraryLevel == 0;
 
     /// <summary>The approximate size in bytes.</summary>
-    internal int Size => IsEmpty ? 0 : 48 + 16 * Disks.Count + 8 * Removed.Count + 32 * Parts.Count
+    internal int Size => IsEmpty ? 0 : 48 + 16 * Disks.Count + 8 * Removed.Count + 32 * StateMachines.Count
         + Addresses.Fold(0, static (size, _, address) => size + 16 + address.Length)
         + AddressChanges.Fold(0, static (size, _, change) => size + 16 + change.Previous.Length + change.Announced.Length);
 
@@ -70,34 +71,35 @@ public sealed record ClusterMetadata(
         get
         {
             var count = Math.Max(0, FeatureLevel - 1);
-            for (var i = 0; i < Parts.Count; i++) count += Parts[i].FeatureLevel - 1;
+            for (var i = 0; i < StateMachines.Count; i++) count += StateMachines[i].FeatureLevel - 1;
             return count;
         }
     }
 
     /// <summary>All active state machines, including the main one, in the order of their sections in a snapshot.</summary>
-    internal Seq<PartLevel> ActiveParts =>
-        FeatureLevel == 0 ? toSeq(Parts) : new PartLevel(PartLevel.Main, FeatureLevel).Cons(toSeq(Parts));
+    internal Seq<StateMachineLevel> ActiveMachines =>
+        FeatureLevel == 0 ? toSeq(StateMachines) : new StateMachineLevel(StateMachineLevel.Main, FeatureLevel).Cons(toSeq(StateMachines));
 
-    /// <summary>Returns the active level of a part or of <see cref="PartLevel.Main"/>; 0 if the part is not active.</summary>
-    internal int GetFeatureLevel(string part) => part == PartLevel.Main ? FeatureLevel : PartLevel.GetLevel(Parts, part);
+    /// <summary>Returns the active level of a state machine, also of <see cref="StateMachineLevel.Main"/>; 0 if it is not active.</summary>
+    internal int GetFeatureLevel(string name) =>
+        name == StateMachineLevel.Main ? FeatureLevel : StateMachineLevel.GetLevel(StateMachines, name);
 
-    /// <summary>Returns the <see cref="SessionId.PartNumber"/> of a state machine; none if it is not active.</summary>
-    internal Option<int> FindPartNumber(string part) =>
-        part != PartLevel.Main ? PartLevel.FindNumber(Parts, part)
+    /// <summary>Returns the <see cref="SessionId.MachineNumber"/> of a state machine; none if it is not active.</summary>
+    internal Option<int> FindMachineNumber(string name) =>
+        name != StateMachineLevel.Main ? StateMachineLevel.FindNumber(StateMachines, name)
         : FeatureLevel > 0 ? Some(0)
         : None;
 
     /// <summary>Activates a state machine, or raises its level. A level that is not higher changes nothing.</summary>
-    internal ClusterMetadata RaiseLevel(string part, int level)
+    internal ClusterMetadata RaiseLevel(string name, int level)
     {
-        if (level <= GetFeatureLevel(part)) return this;
-        if (part == PartLevel.Main) return this with { FeatureLevel = level };
+        if (level <= GetFeatureLevel(name)) return this;
+        if (name == StateMachineLevel.Main) return this with { FeatureLevel = level };
 
-        var parts = new List<PartLevel>(Parts);
-        if (FindPartNumber(part).Case is int number) parts[number - 1] = new(part, level);
-        else parts.Add(new(part, level));
-        return this with { Parts = parts };
+        var machines = new List<StateMachineLevel>(StateMachines);
+        if (FindMachineNumber(name).Case is int number) machines[number - 1] = new(name, level);
+        else machines.Add(new(name, level));
+        return this with { StateMachines = machines };
     }
 
     /// <summary>Whether this pause has not ended. Unlike <see cref="Enum.HasFlag"/>, it never allocates.</summary>

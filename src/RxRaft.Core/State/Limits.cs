@@ -111,10 +111,10 @@ public sealed record Limits
     public int MaxFeedSubscribers { get; init; } = 10_000;
 
     /// <summary>
-    /// The maximum number of subscriptions to <c>Observe</c> and <c>States</c> at a node, local and remote ones together. Each part is
-    /// counted separately. When it is reached, each client name and the node's own process may still have a tenth of it. Further ones are
-    /// rejected with <see cref="RejectionCause.TooManySubscribers"/>. Each KiB of a remote request counts as one more observer.
-    /// A view counts as one observer for each of its results.
+    /// The maximum number of subscriptions to <c>Observe</c> and <c>States</c> at a node, local and remote ones together. Each state
+    /// machine is counted separately. When it is reached, each client name and the node's own process may still have a tenth of it.
+    /// Further ones are rejected with <see cref="RejectionCause.TooManySubscribers"/>. Each KiB of a remote request counts as one more
+    /// observer. A view counts as one observer for each of its results.
     /// Default: 200,000.
     /// </summary>
     public int MaxObservers { get; init; } = 200_000;

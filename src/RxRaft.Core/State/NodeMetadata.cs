@@ -14,13 +14,14 @@ namespace RxRaft.Protocol;
 public sealed record NodeInfo(
     ClusterIdentity Cluster, DiskId Disk, ulong StartCount, ulong StartId, int LibraryLevel, Timeouts ConfiguredTimeouts, Timeouts Timeouts)
 {
-    internal static readonly IReadOnlyList<PartSupport> DefaultParts = new PartSupport[] { new(PartLevel.Main, 1, 1) }.ToValueList();
+    internal static readonly IReadOnlyList<StateMachineSupport> DefaultMachines =
+        new StateMachineSupport[] { new(StateMachineLevel.Main, 1, 1) }.ToValueList();
 
     /// <summary>No node: the <see cref="RaftMessage.Sender"/> of a message that has not been sent. A receiver rejects it.</summary>
     public static readonly NodeInfo None = new(ClusterIdentity.None, default, StartCount: 0, StartId: 0, LibraryLevel: 0, default, default);
 
     /// <summary>All state machines of the node, including the main one. By default only that one, at level 1.</summary>
-    public IReadOnlyList<PartSupport> Parts { get; init => field = value.ToValueList(); } = DefaultParts;
+    public IReadOnlyList<StateMachineSupport> StateMachines { get; init => field = value.ToValueList(); } = DefaultMachines;
 
     /// <summary>Whether the node could upgrade its states when it last tried that.</summary>
     public UpgradeDryRunResult UpgradeDryRun { get; init; }
@@ -37,10 +38,11 @@ public sealed record NodeInfo(
     /// <summary>The address that the node announces for <see cref="ClusterMetadata.Addresses"/>; null if it has none.</summary>
     public string? Address { get; init; }
 
-    /// <summary>Returns the highest level of a part or of <see cref="PartLevel.Main"/>; 0 if the node lacks the part.</summary>
-    internal int GetMaxFeatureLevel(string part) => FindPart(part)?.MaxFeatureLevel ?? 0;
+    /// <summary>Returns the highest level of a state machine; 0 if the node lacks it.</summary>
+    internal int GetMaxFeatureLevel(string name) => FindMachine(name)?.MaxFeatureLevel ?? 0;
 
-    internal PartSupport? FindPart(string name) => Parts.Find(part => part.Name == name).Case as PartSupport;
+    internal StateMachineSupport? FindMachine(string name) =>
+        StateMachines.Find(machine => machine.Name == name).Case as StateMachineSupport;
 
     /// <summary>Whether the same disk had a later start, or another start with the same count.</summary>
     internal bool IsSupersededBy(NodeInfo other) =>

@@ -32,8 +32,8 @@ public abstract record Payload
         _ => throw Unreachable.Case(this),
     };
 
-    /// <summary>The <see cref="SessionId.PartNumber"/> of the state machine that the entry is for; none if it is for all.</summary>
-    internal Option<int> PartNumber => RequestId is { IsSome: true } request ? ((RequestId)request).Session.PartNumber : None;
+    /// <summary>The <see cref="SessionId.MachineNumber"/> of the state machine that the entry is for; none if it is for all.</summary>
+    internal Option<int> MachineNumber => RequestId is { IsSome: true } request ? ((RequestId)request).Session.MachineNumber : None;
 
     /// <summary>No content. A new leader appends such an entry to have an entry of its own term.</summary>
     /// <remarks>§6.4: before it is committed, the leader's commit index may be too low.</remarks>
@@ -104,7 +104,7 @@ public abstract record Payload
         public TimeSpan Lifetime { get; init; } = ProtocolOptions.Default.SessionLifetime;
 
         /// <summary>Returns the id of the session, if this is the entry at an index.</summary>
-        internal SessionId GetSessionId(LogIndex index) => SessionId.Create(Request.Session.PartNumber, index);
+        internal SessionId GetSessionId(LogIndex index) => SessionId.Create(Request.Session.MachineNumber, index);
     }
 
     /// <summary>Gives a named stream to a session, and ends the session that had it. The answer counts its applied commands.</summary>

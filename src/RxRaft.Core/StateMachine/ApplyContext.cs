@@ -8,8 +8,7 @@ public readonly record struct ApplyContext
         (FeatureLevel, ElapsedTime, Index) = (featureLevel, elapsedTime, index);
 
     /// <summary>
-    /// The version of the rules that apply to the command, from 1. It never decreases. See <see cref="IStateMachine{TState, TCommand,
-    /// TResult}.MaxFeatureLevel"/>.
+    /// The version of the rules that apply to the command, from 1. It never decreases. See <c>RaftStateMachine.MaxFeatureLevel</c>.
     /// </summary>
     public int FeatureLevel { get => field + 1; init => field = value - 1; }   // so that the default value has level 1
 

@@ -68,7 +68,7 @@ public enum RejectionCause
     IdempotencyKeyExpired = 19,
 
     /// <summary>
-    /// The program of a remote client is below <see cref="IStateMachine{TState, TCommand, TResult}.MinClientFeatureLevel"/>. Upgrade it.
+    /// The program of a remote client is below <c>RaftStateMachine.MinClientFeatureLevel</c>. Upgrade it.
     /// </summary>
     ClientTooOld = 20,
 
@@ -99,7 +99,7 @@ public enum RejectionCause
     TooManyStreams = 51,
 
     /// <summary>The state machine is new: a member lacks it, or the upgrade is held. Repeat the request after the upgrade.</summary>
-    PartNotActive = 60,
+    StateMachineNotActive = 60,
 
     /// <summary>An id, an address or a setting that an operator has given is malformed.</summary>
     InvalidValue = 70,
@@ -110,6 +110,6 @@ public enum RejectionCause
     /// <summary>A condition of a change does not hold. Read the data again.</summary>
     ConditionFailed = 72,
 
-    /// <summary>The remote client lacks the permission for this part, or has tried to act for another holder of a lease.</summary>
+    /// <summary>The remote client lacks the permission for this state machine, or has tried to act for another holder of a lease.</summary>
     NotAllowed = 80,
 }

@@ -5,8 +5,7 @@ namespace RxRaft.Protocol;
 /// <param name="State">The state of the state machine.</param>
 /// <param name="Sessions">The client sessions.</param>
 /// <remarks>§5.1: this is the content of a snapshot. §6.3: the sessions are part of the replicated state.</remarks>
-[Experimental("RXRAFT001")]
-public sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TState State, SessionTable<TResult> Sessions)
+internal sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TState State, SessionTable<TResult> Sessions)
 {
     /// <summary>The feature level of the next command.</summary>
     public int FeatureLevel { get; init; } = 1;
@@ -19,7 +18,7 @@ public sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TSta
 
     internal KeyedResults<TResult> KeyedResults { get; init; } = KeyedResults<TResult>.Empty;
 
-    /// <summary>Whether the cluster was restored while this part was not active. The old one may have used it after the backup.</summary>
+    /// <summary>Whether the cluster was restored while this machine was inactive. The old one may have used it after the backup.</summary>
     internal bool AwaitsRestore { get; init; }
 
     /// <summary>Creates a builder that starts with this state and applies entries. This state does not change.</summary>
@@ -30,11 +29,10 @@ public sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TSta
 /// <remarks>
 /// An exception of the state machine becomes <see cref="RequestOutcome{TResult}.Failed"/>. The methods throw only where this node must not
 /// continue: for a feature level that the state machine does not support, a command that it cannot read, a failure of the machine, or
-/// an exception of <see cref="IStateMachine{TState, TCommand, TResult}.UpgradeState"/> or
-/// <see cref="IStateMachine{TState, TCommand, TResult}.ApplyRestore"/>. A builder cannot be used after that.
+/// an exception of <c>RaftStateMachine.UpgradeState</c> or
+/// <c>RaftStateMachine.ApplyRestore</c>. A builder cannot be used after that.
 /// </remarks>
-[Experimental("RXRAFT001")]
-public static class ReplicatedState
+internal static class ReplicatedState
 {
     private const int MaxMessageLength = 1_000;
 
@@ -152,15 +150,15 @@ public static class ReplicatedState
     private static Option<RequestOutcome<TResult>> ApplyMetadata<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, ClusterMetadata metadata)
     {
-        var level = metadata.GetFeatureLevel(builder.Part);
+        var level = metadata.GetFeatureLevel(builder.MachineName);
         var isRestore = metadata.RestoreIndex == builder.LastApplied;
         builder.AwaitsRestore |= isRestore;
-        if (level == 0) return None;        // a part keeps its initial state until it is active
+        if (level == 0) return None;        // a state machine keeps its initial state until it is active
 
         SetFeatureLevel(stateMachine, builder, level);
         if (!builder.AwaitsRestore) return None;
 
-        // A part that becomes active later may have missed several restores. The pause of the outbox shows a clone among them.
+        // A state machine that becomes active later may have missed several restores. The pause of the outbox shows a clone among them.
         var isClone = metadata.IsClone || (!isRestore && metadata.IsPaused(ClusterPauses.Outbox));
         builder.State = stateMachine.ApplyRestore(builder.State, isClone, builder.Context);
         builder.AwaitsRestore = false;

@@ -8,8 +8,7 @@ namespace RxRaft.Protocol;
 /// state and session table for each entry would often cost more than the state machine itself. Reading
 /// <see cref="ReplicatedState"/> in between does not affect later results.
 /// </remarks>
-[Experimental("RXRAFT001")]
-public sealed class ReplicatedStateBuilder<TState, TResult>
+internal sealed class ReplicatedStateBuilder<TState, TResult>
 {
     private readonly ActiveSession<TResult> activeSession = new();
     private SessionTable<TResult> sessions;                             // the active session in it is out of date
@@ -42,8 +41,8 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         AwaitsRestore = AwaitsRestore,
     };
 
-    /// <summary>The name of the part that this is the state of. It selects the feature level in a configuration.</summary>
-    internal string Part { get; init; } = PartLevel.Main;
+    /// <summary>The name of the state machine that owns this state. It selects the feature level in a configuration.</summary>
+    internal string MachineName { get; init; } = StateMachineLevel.Main;
 
     internal int FeatureLevel { get; set; }
 

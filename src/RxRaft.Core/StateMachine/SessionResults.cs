@@ -8,8 +8,7 @@ namespace RxRaft.Protocol;
 /// commands that were overtaken are stored separately. Memory and time depend on the number of stored outcomes, not on the
 /// sequence numbers. Equality compares the stored outcomes.
 /// </remarks>
-[Experimental("RXRAFT001")]
-public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResult>>
+internal readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResult>>
 {
     private SequenceWindow<RequestOutcome<TResult>> InOrder { get; init; }
     private OutOfOrderResults? OutOfOrder { get; init; }                // all numbers are below the last one in order

@@ -3,8 +3,7 @@ namespace RxRaft.Protocol;
 /// <summary>The session of one client.</summary>
 /// <param name="LastUsedIndex">The index of its latest command, or of the entry that opened it.</param>
 /// <param name="Results">The outcomes of its commands that the client may still request again.</param>
-[Experimental("RXRAFT001")]
-public readonly record struct Session<TResult>(LogIndex LastUsedIndex, SessionResults<TResult> Results)
+internal readonly record struct Session<TResult>(LogIndex LastUsedIndex, SessionResults<TResult> Results)
 {
     /// <summary>
     /// The only new sequence number that an ordered session accepts; none if the session accepts any order.
@@ -34,8 +33,7 @@ public readonly record struct Session<TResult>(LogIndex LastUsedIndex, SessionRe
 /// client may also have several commands pending at the same time. Sessions ensure that a command is applied only once, even
 /// if it is in the log several times.
 /// </remarks>
-[Experimental("RXRAFT001")]
-public sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId, Session<TResult>> ById)
+internal sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId, Session<TResult>> ById)
 {
     /// <summary>No sessions.</summary>
     public static readonly SessionTable<TResult> Empty = new(Map<Ascending<SessionId>, SessionId, Session<TResult>>());

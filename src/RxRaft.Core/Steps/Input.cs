@@ -63,7 +63,7 @@ public abstract record Input
     /// <param name="Pause">The pause. It is no error if it has ended before.</param>
     public sealed record EndPause(RequestId Request, ClusterPauses Pause) : Input;
 
-    /// <summary>An operator requests the levels and parts that all members support, whatever their limits are.</summary>
+    /// <summary>An operator requests the levels and state machines that all members support, even if some hold upgrades.</summary>
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
     public sealed record FinishUpgrade(RequestId Request) : Input;
 
@@ -79,8 +79,8 @@ public abstract record Input
     public sealed record UpgradeTried(LogIndex Index, TimeSpan Duration, Option<string> Problem) : Input;
 
     /// <summary>A command or a timer needs a state machine that is not active.</summary>
-    /// <param name="Part">The name of the part; empty for the main state machine.</param>
-    public sealed record PartRequested(string Part) : Input;
+    /// <param name="StateMachine">The name of the state machine; empty for the main one.</param>
+    public sealed record StateMachineRequested(string StateMachine) : Input;
 
     /// <summary>An operator requests a snapshot of all entries that this node knows to be committed.</summary>
     /// <param name="Request">Identifies the answer.</param>
@@ -119,7 +119,7 @@ public abstract record Input
     public sealed record LeaderWorkChanged(TimeSpan DrainTimeout) : Input;
 
     /// <summary>The status of the state machine has changed.</summary>
-    public sealed record StateMachineMeasured(StateMachineStatus Status) : Input;
+    public sealed record StateMachineMeasured(ApplyStatus Status) : Input;
 
     /// <summary>The status of the storage has changed.</summary>
     public sealed record StorageMeasured(StorageStatus Status) : Input;

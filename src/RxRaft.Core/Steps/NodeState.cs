@@ -75,7 +75,7 @@ public sealed record NodeState(
     public SpaceState Space { get; init; } = SpaceState.Initial;
 
     /// <summary>How well the state machine keeps up.</summary>
-    public StateMachineStatus StateMachine { get; init; } = StateMachineStatus.Initial;
+    public ApplyStatus StateMachine { get; init; } = ApplyStatus.Initial;
 
     /// <summary>How long the latest dry run of an upgrade has taken; zero if there was none.</summary>
     public TimeSpan UpgradeDryRunDuration { get; init; }

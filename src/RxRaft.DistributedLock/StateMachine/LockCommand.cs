@@ -4,21 +4,31 @@ using RxRaft.Coordination;
 namespace RxRaft.DistributedLock;
 
 /// <summary>A command of the <see cref="LockStateMachine"/>.</summary>
-internal abstract record LockCommand
+internal abstract record LockCommand : ICommand<LockTable, LockResult>
 {
     private LockCommand() { }
 
     /// <summary>The highest fencing token that the sender has got, or 0. A cluster below it grants the sender nothing.</summary>
     public long SeenToken { get; init; }
 
+    public (LockTable State, LockResult Result) Apply(LockTable state, ApplyContext context) =>
+        LockStateMachine.Instance.ApplyWithinLimit(state, this, context);
+
     /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue.</summary>
     /// <param name="Lease">The number of the lease of the key's holder, to which the request is attached.</param>
+    [RaftCommand("acquire")]
     public sealed record Acquire(LeaseId Key, LockTarget Target, long Lease, bool Waits) : LockCommand;
 
     /// <summary>Ends a request. If its <see cref="Acquire"/> arrives later, the next renewals of the lease end that.</summary>
+    [RaftCommand("release")]
     public sealed record Release(LeaseId Key) : LockCommand;
 
-    public sealed record ForLeases(LeaseCommand Command) : LockCommand;
+    [RaftCommand("leases")]
+    public sealed record ForLeases(LeaseCommand Command) : ICommand<LockTable, LeaseResult>
+    {
+        public (LockTable State, LeaseResult Result) Apply(LockTable state, ApplyContext context) =>
+            LockStateMachine.ApplyToLeases(state, Command, context);
+    }
 }
 
 /// <summary>The result of a <see cref="LockCommand"/>.</summary>
@@ -38,8 +48,6 @@ internal abstract record LockResult
 
     /// <summary>The request is wrong, or exceeds a limit.</summary>
     public sealed record Rejected(string Reason) : LockResult;
-
-    public sealed record OfLeases(LeaseResult Result) : LockResult;
 
     public sealed record Released : LockResult
     {

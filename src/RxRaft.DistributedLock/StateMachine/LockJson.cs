@@ -10,6 +10,14 @@ namespace RxRaft.DistributedLock;
 [JsonSerializable(typeof(Grant[]))]
 internal sealed partial class LockJson : JsonSerializerContext
 {
-    public static SystemTextJsonSerializer<T> CreateSerializer<T>() =>
-        new(new JsonSerializerOptions { TypeInfoResolver = JsonTypeInfoResolver.Combine(Coordination.LeaseTable.JsonContracts, Default) });
+    /// <summary>Read-only.</summary>
+    public static JsonSerializerOptions WithLeases => field ??= CreateWithLeases();
+
+    private static JsonSerializerOptions CreateWithLeases()
+    {
+        var contracts = JsonTypeInfoResolver.Combine(Coordination.LeaseTable.JsonContracts, Default);
+        var options = new JsonSerializerOptions { TypeInfoResolver = contracts };
+        options.MakeReadOnly();
+        return options;
+    }
 }

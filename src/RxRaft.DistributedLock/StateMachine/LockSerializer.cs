@@ -1,65 +1,54 @@
 using System.Buffers;
 using Google.Protobuf;
 using RxRaft.Coordination;
-using CommandKind = RxRaft.DistributedLock.Wire.Command.KindOneofCase;
 using ResultKind = RxRaft.DistributedLock.Wire.Result.KindOneofCase;
 
 namespace RxRaft.DistributedLock;
 
 /// <summary>Converts commands and results to the messages of locks.proto. Polymorphic JSON took a seventh of the processor time.</summary>
-internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<LockResult>
+internal sealed class LockSerializer
+    : ISerializer<LockCommand.Acquire>, ISerializer<LockCommand.Release>, ISerializer<LockCommand.ForLeases>, ISerializer<LockResult>
 {
     public static readonly LockSerializer Instance = new();
 
-    private static readonly SystemTextJsonSerializer<LeaseCommand> LeaseCommands = LockJson.CreateSerializer<LeaseCommand>();
-    private static readonly SystemTextJsonSerializer<LeaseResult> LeaseResults = LockJson.CreateSerializer<LeaseResult>();
+    private static readonly SystemTextJsonSerializer<LeaseCommand> LeaseCommands = new(LockJson.WithLeases);
 
-    public void Serialize(LockCommand value, IBufferWriter<byte> writer)
+    public void Serialize(LockCommand.Acquire value, IBufferWriter<byte> writer) => new Wire.Acquire
     {
-        var message = ToMessage(value);
-        message.SeenToken = value.SeenToken;
-        message.WriteTo(writer);
-    }
+        Client = ToBytes(value.Key.Holder),
+        Number = value.Key.Number,
+        Name = value.Target.Name,
+        Mode = (int)value.Target.Mode,
+        MaxCount = value.Target.MaxCount,
+        Lease = value.Lease,
+        Waits = value.Waits,
+        SeenToken = value.SeenToken,
+    }.WriteTo(writer);
+
+    public void Serialize(LockCommand.Release value, IBufferWriter<byte> writer) =>
+        new Wire.Release { Client = ToBytes(value.Key.Holder), Number = value.Key.Number, SeenToken = value.SeenToken }.WriteTo(writer);
+
+    public void Serialize(LockCommand.ForLeases value, IBufferWriter<byte> writer) => LeaseCommands.Serialize(value.Command, writer);
 
     public void Serialize(LockResult value, IBufferWriter<byte> writer) => ToMessage(value).WriteTo(writer);
 
-    LockCommand ISerializer<LockCommand>.Deserialize(ReadOnlyMemory<byte> bytes)
+    LockCommand.Acquire ISerializer<LockCommand.Acquire>.Deserialize(ReadOnlyMemory<byte> bytes)
     {
-        var message = Wire.Command.Parser.ParseFrom(bytes.Span);
-        return FromMessage(message) with { SeenToken = message.SeenToken };
+        var message = Wire.Acquire.Parser.ParseFrom(bytes.Span);
+        var target = new LockTarget(message.Name, (LockMode)message.Mode, message.MaxCount);
+        return new(ToKey(message.Client, message.Number), target, message.Lease, message.Waits) { SeenToken = message.SeenToken };
     }
 
+    LockCommand.Release ISerializer<LockCommand.Release>.Deserialize(ReadOnlyMemory<byte> bytes)
+    {
+        var message = Wire.Release.Parser.ParseFrom(bytes.Span);
+        return new(ToKey(message.Client, message.Number)) { SeenToken = message.SeenToken };
+    }
+
+    LockCommand.ForLeases ISerializer<LockCommand.ForLeases>.Deserialize(ReadOnlyMemory<byte> bytes) =>
+        new(LeaseCommands.Deserialize(bytes));
+
     LockResult ISerializer<LockResult>.Deserialize(ReadOnlyMemory<byte> bytes) => FromMessage(Wire.Result.Parser.ParseFrom(bytes.Span));
-
-    private static Wire.Command ToMessage(LockCommand command) => command switch
-    {
-        LockCommand.Acquire(var key, var target, var lease, var waits) => new()
-        {
-            Client = ToBytes(key.Holder),
-            Acquire = new()
-            {
-                Number = key.Number,
-                Name = target.Name,
-                Mode = (int)target.Mode,
-                MaxCount = target.MaxCount,
-                Lease = lease,
-                Waits = waits,
-            },
-        },
-        LockCommand.Release(var key) => new() { Client = ToBytes(key.Holder), Release = new() { Number = key.Number } },
-        LockCommand.ForLeases(var inner) => new() { Leases = ToBytes(LeaseCommands, inner) },
-        _ => throw new ArgumentOutOfRangeException(nameof(command)),
-    };
-
-    private static LockCommand FromMessage(Wire.Command message) => message.KindCase switch
-    {
-        CommandKind.Acquire when message.Acquire is var acquire => new LockCommand.Acquire(
-            new(GetClient(message), acquire.Number), new(acquire.Name, (LockMode)acquire.Mode, acquire.MaxCount), acquire.Lease,
-            acquire.Waits),
-        CommandKind.Release => new LockCommand.Release(new(GetClient(message), message.Release.Number)),
-        CommandKind.Leases => new LockCommand.ForLeases(LeaseCommands.Deserialize(message.Leases.Memory)),
-        _ => throw new FormatException("This version of RxRaft.DistributedLock does not know the kind of the command"),
-    };
 
     private static Wire.Result ToMessage(LockResult result) => result switch
     {
@@ -68,7 +57,6 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
         LockResult.Refused => new() { Refused = true },
         LockResult.NoLease => new() { NoLease = true },
         LockResult.Rejected(var reason) => new() { Rejected = reason },
-        LockResult.OfLeases(var inner) => new() { Leases = ToBytes(LeaseResults, inner) },
         LockResult.Released { Grants: [] } => new() { Released = new() },
         LockResult.Released released => new() { Released = new() { Grants = { released.Grants.Select(ToMessage) } } },
         _ => throw new ArgumentOutOfRangeException(nameof(result)),
@@ -81,7 +69,6 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
         ResultKind.Refused => new LockResult.Refused(),
         ResultKind.NoLease => new LockResult.NoLease(),
         ResultKind.Rejected => new LockResult.Rejected(message.Rejected),
-        ResultKind.Leases => new LockResult.OfLeases(LeaseResults.Deserialize(message.Leases.Memory)),
         ResultKind.Released when message.Released.Grants is [] => LockResult.Released.WithoutGrants,
         ResultKind.Released => new LockResult.Released { Grants = [.. message.Released.Grants.Select(FromMessage)] },
         _ => throw new FormatException("This version of RxRaft.DistributedLock does not know the kind of the result"),
@@ -93,12 +80,5 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
 
     private static ByteString ToBytes(Guid client) => UnsafeByteOperations.UnsafeWrap(client.ToByteArray(bigEndian: true));
 
-    private static ByteString ToBytes<T>(SystemTextJsonSerializer<T> json, T value)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        json.Serialize(value, buffer);
-        return UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory);
-    }
-
-    private static Guid GetClient(Wire.Command message) => new(message.Client.Span, bigEndian: true);
+    private static LeaseId ToKey(ByteString client, long number) => new(new(client.Span, bigEndian: true), number);
 }

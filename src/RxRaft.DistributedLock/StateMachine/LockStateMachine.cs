@@ -1,12 +1,11 @@
 using System.Buffers;
-using LanguageExt;
 using RxRaft.Coordination;
 
 namespace RxRaft.DistributedLock;
 
 /// <summary>Locks, reader-writer locks and semaphores, each with one queue that is served in the order of arrival.</summary>
 /// <remarks>Every request is a claim on the one lease of its process. The keeper of that lease ends those that nothing wants.</remarks>
-internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateMachine<LockTable, LockCommand, LockResult>
+internal sealed class LockStateMachine(int maxRequests = 100_000) : LeaseStateMachine<LockTable>(LockJson.WithLeases)
 {
     public static readonly LockStateMachine Instance = new();
 
@@ -15,31 +14,23 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         new RaftQuery<LockTable, Guid, Grant[]>("grants", (table, client) => table.GetGrants(client))
             .ChangedBy(LockTable.FindClientsWithOtherGrants);
 
-    public static readonly RaftPart<LockTable, LockCommand, LockResult> Part = new("locks", Instance, Grants) { Describe = Describe };
+    public override string Name => "locks";
 
     /// <summary>So a holder keeps its lock through an outage of three quarters of the lifetime.</summary>
-    public int RenewalsPerLifetime => 20;
+    public override int RenewalsPerLifetime => 20;
 
-    public LockTable InitialState => LockTable.Empty;
-
-    public ISerializer<LockTable> StateSerializer { get; } = new TableSerializer();
-
-    public ISerializer<LockCommand> CommandSerializer => LockSerializer.Instance;
-
-    public ISerializer<LockResult> ResultSerializer => LockSerializer.Instance;
+    public override LockTable InitialState => LockTable.Empty;
 
     // The number of requests has a limit of its own, and a holder must always be able to release its lock.
-    public bool FreesMemory(LockCommand command) => true;
+    public override bool FreesMemory(ICommand<LockTable> command) => true;
 
-    public object GetComparedValue(LockTable state) => state.ToSnapshot();
+    public override object GetComparedValue(LockTable state) => state.ToSnapshot();
 
-    public LeaseTable GetLeases(LockTable state) => state.Leases;
+    public override LeaseTable GetLeases(LockTable state) => state.Leases;
 
-    public LockCommand Wrap(LeaseCommand command) => new LockCommand.ForLeases(command);
+    public override ICommand<LockTable, LeaseResult> Wrap(LeaseCommand command) => new LockCommand.ForLeases(command);
 
-    public LeaseResult Unwrap(LockResult result) => ((LockResult.OfLeases)result).Result;
-
-    public bool IsAllowed(LockCommand command, Func<Guid, bool> isOwn) => command switch
+    public override bool IsAllowed(ICommand<LockTable> command, Func<Guid, bool> isOwn) => command switch
     {
         LockCommand.Acquire acquire => isOwn(acquire.Key.Holder),
         LockCommand.Release release => isOwn(release.Key.Holder),
@@ -47,39 +38,43 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         _ => throw new ArgumentOutOfRangeException(nameof(command)),
     };
 
-    public IEnumerable<string> DescribeResources(LockTable state, LeaseId lease, IEnumerable<LeaseId> claims) =>
+    public override IEnumerable<string> DescribeResources(LockTable state, LeaseId lease, IEnumerable<LeaseId> claims) =>
         claims.Select(claim => state.Requests[claim]).Where(request => request.Token > 0).Select(request => request.Target.GetQueueName());
 
-    public Option<Timer<LockCommand>> GetNextTimer(LockTable state) => state.Leases.GetNextTimer(Wrap);
+    public override RaftTimer<LockTable>? GetNextTimer(LockTable state) => state.Leases.GetNextTimer<LockTable>(Wrap);
 
-    public LockTable ApplyRestore(LockTable state, bool isClone, ApplyContext context) =>
+    public override LockTable ApplyRestore(LockTable state, bool isClone, ApplyContext context) =>
         state with { Leases = state.Leases.ApplyRestore(context) };
 
-    public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
-    {
-        var table = state with { Leases = state.Leases.Advance(context) };
-        return command switch
+    // A command cannot see the limit of this instance.
+    public override (LockTable State, TResult Result) Apply<TResult>(
+        LockTable state, ICommand<LockTable, TResult> command, ApplyContext context) =>
+        command is LockCommand own && ApplyWithinLimit(state, own, context) is (var next, TResult result)
+            ? (next, result)
+            : base.Apply(state, command, context);
+
+    public (LockTable State, LockResult Result) ApplyWithinLimit(LockTable state, LockCommand command, ApplyContext context) =>
+        command switch
         {
-            LockCommand.Acquire acquire => Acquire(table, acquire, context),
-            LockCommand.Release release => Release(table, release, context),
-            LockCommand.ForLeases(var inner) => ApplyToLeases(table, inner, context),
+            LockCommand.Acquire acquire => Acquire(Advance(state, context), acquire, context),
+            LockCommand.Release release => Release(Advance(state, context), release, context),
             _ => throw new ArgumentOutOfRangeException(nameof(command)),
         };
-    }
 
-    private static IEnumerable<PartTable> Describe(LockTable table, DateTimeOffset now) =>
+    public override IEnumerable<StateTable> Describe(LockTable state, DateTimeOffset now) =>
     [
         new("holders", ["name", "mode", "token", "waiters", .. LeaseTable.Columns],
-            from request in table.Requests.Values
+            from request in state.Requests.Values
             where request.Token > 0
             let target = request.Target
-            let waiters = table.Queues[target].Waiters.Count
+            let waiters = state.Queues[target].Waiters.Count
             orderby request.Token
-            select (string[])[target.Name, $"{target.Mode}", $"{request.Token}", $"{waiters}", .. table.Leases.Describe(request.Key, now)]),
+            select (string[])[target.Name, $"{target.Mode}", $"{request.Token}", $"{waiters}", .. state.Leases.Describe(request.Key, now)]),
     ];
 
-    private static (LockTable, LockResult) ApplyToLeases(LockTable table, LeaseCommand command, ApplyContext context)
+    public static (LockTable, LeaseResult) ApplyToLeases(LockTable state, LeaseCommand command, ApplyContext context)
     {
+        var table = Advance(state, context);
         var (leases, endedIds, result) = table.Leases.Apply(command, context);
         var expired = endedIds.Select(id => table.Requests.GetValueOrDefault(id)).OfType<LockRequest>().ToList();
         var targets = expired.ConvertAll(request => request.Target);
@@ -88,8 +83,13 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         var rest = expired.Aggregate(table with { Leases = leases }, (current, request) => current.Remove(request));
         var freed = table.Leases.IsPaused && !leases.IsPaused ? rest.Queues.Keys : targets;
         var granted = freed.Aggregate(rest, (current, target) => GrantToWaiters(current, target, context));
-        return (granted, new LockResult.OfLeases(result));
+        return (granted, result);
     }
+
+    protected override ISerializer<T>? CreateSerializer<T>() =>
+        new TableSerializer() as ISerializer<T> ?? LockSerializer.Instance as ISerializer<T>;
+
+    private static LockTable Advance(LockTable state, ApplyContext context) => state with { Leases = state.Leases.Advance(context) };
 
     private static LockTable GrantToWaiters(LockTable table, LockTarget target, ApplyContext context)
     {
@@ -152,7 +152,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
     private sealed class TableSerializer : ISerializer<LockTable>
     {
-        private static readonly SystemTextJsonSerializer<LockSnapshot> Json = LockJson.CreateSerializer<LockSnapshot>();
+        private static readonly SystemTextJsonSerializer<LockSnapshot> Json = new(LockJson.WithLeases);
 
         public void Serialize(LockTable value, IBufferWriter<byte> writer) => Json.Serialize(value.ToSnapshot(), writer);
 

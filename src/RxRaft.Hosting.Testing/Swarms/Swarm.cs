@@ -190,11 +190,10 @@ public sealed class Swarm
     /// Such a run is much shorter, has its own rules, and chooses from <see cref="Faults.OfWorkloads"/>. It can be combined only with
     /// <see cref="With"/> and <see cref="Without"/>.
     /// </remarks>
-    public Swarm WithWorkload<TState, TCommand, TResult>(
-        WorkloadDefinition<TState, TCommand, TResult> workload, string? failureDirectory = null)
+    public Swarm WithWorkload<TState>(Workload<TState> workload, string? failureDirectory = null)
     {
         ArgumentNullException.ThrowIfNull(workload);
-        var test = new WorkloadSwarm<TState, TCommand, TResult>(workload) { FailureDirectory = failureDirectory };
+        var test = new WorkloadSwarm<TState>(workload) { FailureDirectory = failureDirectory };
         return Change(() => Definition.RunWorkload = log => WorkloadRun.Run(test with { AllowedFaults = Definition.Faults }, Seed, log));
     }
 

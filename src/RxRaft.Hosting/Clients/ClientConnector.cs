@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -8,8 +9,7 @@ internal static class ClientConnector
 {
     /// <param name="services">Those of the application.</param>
     /// <param name="options">Already validated.</param>
-    /// <param name="version">Describes this process as a client.</param>
-    public static RequestSender Connect(IServiceProvider services, RaftClientOptions options, ClientVersion version)
+    public static RaftClient Connect(IServiceProvider services, RaftClientOptions options, IEnumerable<RaftStateMachine> stateMachines)
     {
         var logger = services.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
         var hosted = options with
@@ -19,7 +19,7 @@ internal static class ClientConnector
             OnObserverFailed = (stream, failure) => logger.ObserverFailed(failure, stream),
             OnCertificateProblem = problem => logger.ClientCertificateProblem(options.Cluster, problem),
         };
-        return new(hosted, version);
+        return new(hosted, stateMachines);
 
         void LogChange(ConnectionStatus change)
         {
@@ -28,3 +28,6 @@ internal static class ClientConnector
         }
     }
 }
+
+/// <summary>The connections of one call of <c>AddRaftClient</c>.</summary>
+internal sealed record RegisteredClient(RequestSender Sender);

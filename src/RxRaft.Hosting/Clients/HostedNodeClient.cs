@@ -3,55 +3,59 @@ using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The client that <c>AddRaft</c> provides. Commands and reads start its node; observations wait for the start.</summary>
-/// <remarks>The node itself cannot be injected into a hosted service, because the host creates them all before it starts one.</remarks>
-internal class HostedNodeClient<TState, TCommand, TResult>(
-    RaftHost host, RaftOptions options, RaftPart<TState, TCommand, TResult>? part)
-    : IRaftClient<TState, TCommand, TResult>, IStreamContext
+/// <summary>The client of a state machine at a host's node. Commands and reads start that node; observations wait for the start.</summary>
+/// <remarks>A hosted service cannot inject the node's own client, because the host creates all of them before it starts one.</remarks>
+internal sealed class HostedNodeClient<TState>(RaftHost host) : IRaftClient<TState>, IStreamContext
 {
     public IRaftObservable<TState> States => LazyInitializer.EnsureInitialized(ref field, () => DeferValues(node => node.States));
 
     /// <remarks>Before the start, the source may run on the thread that is to start the node.</remarks>
     public bool CanBlock => StartedNode is IStreamContext { CanBlock: true };
 
-    private IRaftClient<TState, TCommand, TResult>? StartedNode => host.Running is { } running ? GetClient(running.Node) : null;
+    private IRaftClient<TState>? StartedNode => field ??= host.Running?.Node.GetClient<TState>();
 
-    /// <summary>Creates a client of the class that suits the types.</summary>
-    /// <param name="part">Null for the main state machine.</param>
-    public static IRaftClient<TState, TCommand, TResult> Create(IServiceProvider services, RaftPart<TState, TCommand, TResult>? part)
-    {
-        var host = services.GetRequiredService<RaftHost>();
-        var options = services.GetRequiredService<IOptions<RaftOptions>>().Value;
-        return TypedCommands.AreUsedBy<TState, TCommand, TResult>()
-            ? (IRaftClient<TState, TCommand, TResult>)(object)new HostedNodeClient<TState>(host, options, part)
-            : new HostedNodeClient<TState, TCommand, TResult>(host, options, part);
-    }
-
-    public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
+    public Task<TResult> ProposeAsync<TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken = default) =>
         Run(node => node.ProposeAsync(command, cancellationToken), cancellationToken);
 
-    public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default) =>
+    public Task<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default) =>
         Run(node => node.ProposeAsync(command, idempotencyKey, cancellationToken), cancellationToken);
 
-    public IObservable<TResult> Propose(TCommand command) => DeferRequest(node => node.Propose(command));
+    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command) => DeferRequest(node => node.Propose(command));
 
-    public IObservable<TResult> Propose(TCommand command, string idempotencyKey) =>
+    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, string idempotencyKey) =>
         DeferRequest(node => node.Propose(command, idempotencyKey));
 
-    /// <inheritdoc cref="RaftNode{TState, TCommand, TResult}.ProposeInternalAsync"/>
-    public Task<TResult> ProposeInternalAsync(TCommand command, CancellationToken cancellationToken) =>
-        Run(node => ((RaftNode<TState, TCommand, TResult>)node).ProposeInternalAsync(command, cancellationToken), cancellationToken);
-
-    public IAsyncEnumerable<TResult> ProposeInOrder(IAsyncEnumerable<TCommand> commands) =>
+    public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
         RunStream(node => node.ProposeInOrder(commands));
 
-    public IAsyncEnumerable<TResult> ProposeResumable(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>
+    public IAsyncEnumerable<TResult> ProposeResumable<TResult>(
+        string name, Func<long, IAsyncEnumerable<ICommand<TState, TResult>>> getRemaining) =>
         RunStream(node => node.ProposeResumable(name, getRemaining));
+
+    public Task<object?> ProposeAsync(ICommand<TState> command, CancellationToken cancellationToken = default) =>
+        Run(node => node.ProposeAsync(command, cancellationToken), cancellationToken);
+
+    public Task<object?> ProposeAsync(ICommand<TState> command, string idempotencyKey, CancellationToken cancellationToken = default) =>
+        Run(node => node.ProposeAsync(command, idempotencyKey, cancellationToken), cancellationToken);
+
+    public IObservable<object?> Propose(ICommand<TState> command) => DeferRequest(node => node.Propose(command));
+
+    public IObservable<object?> Propose(ICommand<TState> command, string idempotencyKey) =>
+        DeferRequest(node => node.Propose(command, idempotencyKey));
+
+    public IAsyncEnumerable<object?> ProposeInOrder(IAsyncEnumerable<ICommand<TState>> commands) =>
+        RunStream(node => node.ProposeInOrder(commands));
+
+    public IAsyncEnumerable<object?> ProposeResumable(string name, Func<long, IAsyncEnumerable<ICommand<TState>>> getRemaining) =>
+        RunStream(node => node.ProposeResumable(name, getRemaining));
+
+    /// <inheritdoc cref="StateMachineNode{TState}.ProposeInternalAsync{TResult}"/>
+    public Task<TResult> ProposeInternalAsync<TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken) =>
+        Run(_ => host.Node.Machines.Get<TState>().ProposeInternalAsync(command, cancellationToken), cancellationToken);
 
     public async Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default)
     {
@@ -70,24 +74,24 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
     public Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
         Run(node => node.ReadStaleAsync(view, cancellationToken), cancellationToken);
 
+    public Task<(LogIndex Index, TState State)> ReadStaleStateAsync(CancellationToken cancellationToken = default) =>
+        Run(node => node.ReadStaleStateAsync(cancellationToken), cancellationToken);
+
     public IRaftObservable<T> Observe<T>(IRaftView<TState, T> view) => DeferValues(node => node.Observe(view));
 
-    public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true) =>
-        Defer(node => node.ObserveChanges(after, allowReset));
+    public IObservable<FeedItem<TState>> ObserveFeed(FeedPosition? after = null, bool allowReset = true) =>
+        Defer(node => node.ObserveFeed(after, allowReset));
 
-    public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges<TArgument>(
-        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
-        bool allowReset = true) =>
-        Defer(node => node.ObserveChanges(filter, argument, after, allowReset));
+    public IObservable<FeedItem<TState>> ObserveFeed(FeedSelection<TState> filter, FeedPosition? after = null, bool allowReset = true) =>
+        Defer(node => node.ObserveFeed(filter, after, allowReset));
 
-    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
+    public IAsyncEnumerable<FeedItem<TState>> ReadFeedAsync(
         FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>
-        ReadFeed(node => node.ReadChangesAsync(after, allowReset, cancellationToken), cancellationToken);
+        ReadFeed(node => node.ReadFeedAsync(after, allowReset, cancellationToken), cancellationToken);
 
-    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync<TArgument>(
-        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null, bool allowReset = true,
-        CancellationToken cancellationToken = default) =>
-        ReadFeed(node => node.ReadChangesAsync(filter, argument, after, allowReset, cancellationToken), cancellationToken);
+    public IAsyncEnumerable<FeedItem<TState>> ReadFeedAsync(
+        FeedSelection<TState> filter, FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>
+        ReadFeed(node => node.ReadFeedAsync(filter, after, allowReset, cancellationToken), cancellationToken);
 
     public void ReportFailure(string stream, Exception failure)
     {
@@ -95,10 +99,7 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
         else host.LogObserverFailure(stream, failure);
     }
 
-    private IRaftClient<TState, TCommand, TResult> GetClient(RaftNode node) =>
-        part is null ? (IRaftClient<TState, TCommand, TResult>)node : node.GetPart(part);
-
-    protected Task<T> Run<T>(Func<IRaftClient<TState, TCommand, TResult>, Task<T>> request, CancellationToken cancellationToken)
+    private Task<T> Run<T>(Func<IRaftClient<TState>, Task<T>> request, CancellationToken cancellationToken)
     {
         return StartedNode is { } started ? request(started) : RunLaterAsync();
 
@@ -110,8 +111,7 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
     }
 
     /// <remarks>All subscriptions use one observable of the node, or each would propose the command again.</remarks>
-    protected IObservable<T> DeferRequest<T>(
-        Func<IRaftClient<TState, TCommand, TResult>, IObservable<T>> create, [CallerMemberName] string name = "")
+    private IObservable<T> DeferRequest<T>(Func<IRaftClient<TState>, IObservable<T>> create, [CallerMemberName] string name = "")
     {
         if (StartedNode is { } started) return create(started);
 
@@ -135,24 +135,22 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
         }
     }
 
-    private IRaftObservable<T> DeferValues<T>(
-        Func<IRaftClient<TState, TCommand, TResult>, IRaftObservable<T>> observe, [CallerMemberName] string name = "") =>
+    private IRaftObservable<T> DeferValues<T>(Func<IRaftClient<TState>, IRaftObservable<T>> observe, [CallerMemberName] string name = "") =>
         StartedNode is { } started ? observe(started) : new DeferredValues<T>(this, observe, name);
 
-    private IObservable<T> Defer<T>(
-        Func<IRaftClient<TState, TCommand, TResult>, IObservable<T>> observe, [CallerMemberName] string name = "") =>
+    private IObservable<T> Defer<T>(Func<IRaftClient<TState>, IObservable<T>> observe, [CallerMemberName] string name = "") =>
         StartedNode is { } started
             ? observe(started)
-            : host.NodeStarted.Take(1).Select(GetClient).Select(observe).Concat()
+            : host.NodeStarted.Take(1).Select(node => observe(node.GetClient<TState>())).Concat()
                 .Guard(failure => ReportFailure(name, failure));
 
-    private IAsyncEnumerable<TResult> RunStream(Func<IRaftClient<TState, TCommand, TResult>, IAsyncEnumerable<TResult>> run)
+    private IAsyncEnumerable<T> RunStream<T>(Func<IRaftClient<TState>, IAsyncEnumerable<T>> run)
     {
         return StartedNode is { } started ? run(started) : RunLater();
 
-        async IAsyncEnumerable<TResult> RunLater([EnumeratorCancellation] CancellationToken cancellationToken = default)
+        async IAsyncEnumerable<T> RunLater([EnumeratorCancellation] CancellationToken cancellationToken = default)
         {
-            IRaftClient<TState, TCommand, TResult> node;
+            IRaftClient<TState> node;
             try
             {
                 node = await WaitForNodeAsync(cancellationToken).ContinueInline();
@@ -166,51 +164,25 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
         }
     }
 
-    private IAsyncEnumerable<T> ReadFeed<T>(
-        Func<IRaftClient<TState, TCommand, TResult>, IAsyncEnumerable<T>> read, CancellationToken cancellationToken)
+    private IAsyncEnumerable<T> ReadFeed<T>(Func<IRaftClient<TState>, IAsyncEnumerable<T>> read, CancellationToken cancellationToken)
     {
         return StartedNode is { } started ? read(started) : ReadLater(cancellationToken);
 
         async IAsyncEnumerable<T> ReadLater([EnumeratorCancellation] CancellationToken token)
         {
-            await WaitForStartOrDisposalAsync(new(), Timeout.InfiniteTimeSpan, token).ContinueInline();
+            await host.WaitForStartAsync(token).ContinueInline();
             if (StartedNode is not { } node) yield break;
 
             await foreach (var item in read(node).WithCancellation(token).ConfigureAwait(false)) yield return item;
         }
     }
 
-    private async Task WaitForStartOrDisposalAsync(TaskCompletionSource happened, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        // The caller must not continue on the thread that starts the host.
-        using var subscription = host.NodeStarted.FirstOrDefaultAsync().Subscribe(node =>
-        {
-            if (node is null) happened.TrySetResult();
-            else node.Runtime.Threads.Observers.Run(() => happened.TrySetResult());
-        });
-        await happened.Task.WaitAsync(timeout, host.Time, cancellationToken).ContinueInline();
-    }
-
-    private async Task<IRaftClient<TState, TCommand, TResult>> WaitForNodeAsync(CancellationToken cancellationToken)
-    {
-        // The host may never start without the reply, as when a program takes a lock for its migrations between Build and Run.
-        var happened = new TaskCompletionSource();
-        using var start = host.ScheduleStart(failure => happened.TrySetException(failure));
-        try
-        {
-            await WaitForStartOrDisposalAsync(happened, options.RequestTimeout, cancellationToken).ContinueInline();
-        }
-        catch (TimeoutException)
-        {
-            throw RaftRequestException.ForTimeout("the node is still starting", mayHaveEffect: false);
-        }
-
-        return StartedNode ?? throw RaftHost.CreateDisposedFailure();
-    }
+    private async Task<IRaftClient<TState>> WaitForNodeAsync(CancellationToken cancellationToken) =>
+        (await host.StartAndWaitAsync(cancellationToken).ContinueInline()).GetClient<TState>();
 
     /// <summary>Stands for one observable of a node that had not started yet.</summary>
     private sealed class DeferredValues<T>(
-        HostedNodeClient<TState, TCommand, TResult> client, Func<IRaftClient<TState, TCommand, TResult>, IRaftObservable<T>> observe,
+        HostedNodeClient<TState> client, Func<IRaftClient<TState>, IRaftObservable<T>> observe,
         string name) : IRaftObservable<T>
     {
         private IRaftObservable<T>? values;
@@ -227,33 +199,7 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
 
         public IObservable<System.Reactive.Unit> WaitUntilCurrent() => client.DeferRequest(node => GetValues(node).WaitUntilCurrent());
 
-        private IRaftObservable<T> GetValues(IRaftClient<TState, TCommand, TResult> node) =>
+        private IRaftObservable<T> GetValues(IRaftClient<TState> node) =>
             LazyInitializer.EnsureInitialized(ref values, () => observe(node));
     }
-}
-
-/// <inheritdoc cref="HostedNodeClient{TState, TCommand, TResult}"/>
-internal sealed class HostedNodeClient<TState>(RaftHost host, RaftOptions options, RaftPart? part)
-    : HostedNodeClient<TState, ICommand<TState>, RaftResult>(host, options, (RaftPart<TState, ICommand<TState>, RaftResult>?)part),
-    IRaftClient<TState>
-{
-    public Task<TResult> ProposeAsync<TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken = default) =>
-        Run(node => ((RaftNode<TState>)node).ProposeAsync(command, cancellationToken), cancellationToken);
-
-    public Task<TResult> ProposeAsync<TResult>(
-        ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default) =>
-        Run(node => ((RaftNode<TState>)node).ProposeAsync(command, idempotencyKey, cancellationToken), cancellationToken);
-
-    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command) =>
-        DeferRequest(node => ((RaftNode<TState>)node).Propose(command));
-
-    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, string idempotencyKey) =>
-        DeferRequest(node => ((RaftNode<TState>)node).Propose(command, idempotencyKey));
-
-    public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
-        TypedCommands.Unwrap<TResult>(base.ProposeInOrder(commands));
-
-    public IAsyncEnumerable<TResult> ProposeResumable<TResult>(
-        string name, Func<long, IAsyncEnumerable<ICommand<TState, TResult>>> getRemaining) =>
-        TypedCommands.Unwrap<TResult>(base.ProposeResumable(name, getRemaining));
 }

@@ -8,9 +8,9 @@ internal static class InternalProposals
 {
     /// <summary>Proposes a command whose task completes also while callers block, and without the thread pool.</summary>
     /// <remarks>Continue on a scheduler of your own: the task may complete on a thread that must run no code of a caller.</remarks>
-    public static Task<TResult> ProposeInternalAsync<TState, TCommand, TResult>(
-        this IRaftClient<TState, TCommand, TResult> client, TCommand command, CancellationToken cancellationToken = default) =>
-        client is HostedNodeClient<TState, TCommand, TResult> hosted
+    public static Task<TResult> ProposeInternalAsync<TState, TResult>(
+        this IRaftClient<TState> client, ICommand<TState, TResult> command, CancellationToken cancellationToken = default) =>
+        client is HostedNodeClient<TState> hosted
             ? hosted.ProposeInternalAsync(command, cancellationToken)
             : client.ProposeAsync(command, cancellationToken);
 }

@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,10 +6,15 @@ using Microsoft.Extensions.Logging;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Decides whether a client gets a voter in its own process instead of a cluster.</summary>
-internal static class LocalVoter
+/// <summary>A cluster of one node in memory, for one client in the same process. The client reaches it over loopback.</summary>
+/// <remarks>It has services of its own, so the application sees the same services as with a real cluster. Thread-safe.</remarks>
+internal sealed class LocalVoter(LocalVoter.Setup setup, IServiceProvider application) : IAsyncDisposable, IDisposable
 {
-    /// <summary>Adds the voter with its parts to services of its own. Also gets the services of the application.</summary>
+    private ServiceProvider? services;
+
+    public bool HasStarted => services is not null;
+
+    /// <summary>Adds the voter with its state machines to services of its own. Also gets the services of the application.</summary>
     public delegate void Setup(IServiceCollection voter, Action<RaftOptions> configure, IServiceProvider application);
 
     /// <summary>Returns the reason for a local voter; null if the client needs a cluster.</summary>
@@ -20,18 +24,6 @@ internal static class LocalVoter
         : options.Addresses is not { Count: > 0 } && host?.IsDevelopment() == true
             ? "The Raft client has no Addresses, and the environment is Development"
         : null;
-}
-
-/// <summary>A cluster of one node in memory, for one client in the same process. The client reaches it over loopback.</summary>
-/// <remarks>It has services of its own, so the application sees the same services as with a real cluster. Thread-safe.</remarks>
-internal sealed class LocalVoter<TState, TCommand, TResult>(LocalVoter.Setup setup, IServiceProvider application)
-    : IAsyncDisposable, IDisposable
-{
-    private readonly Lock gate = new();
-    private readonly Dictionary<string, RaftQuery> queries = [];
-    private ServiceProvider? services;
-
-    public bool HasStarted => services is not null;
 
     /// <summary>Starts the node, and returns the options with which the client reaches it.</summary>
     /// <param name="reason">For the warning in the log.</param>
@@ -47,8 +39,8 @@ internal sealed class LocalVoter<TState, TCommand, TResult>(LocalVoter.Setup set
         services = voter.BuildServiceProvider();
         var host = services.GetRequiredService<RaftHost>();
         host.Start();
-        var address = services.GetRequiredService<TcpTransport>().LocalEndPoint;
-        return client.Copy().Redirect(cluster, $"{address}") with { OnQuery = query => Offer(host.Node, query) };
+        var address = ((TcpTransport)host.Resources.Transport).LocalEndPoint;
+        return client.Copy().Redirect(cluster, $"{address}");
 
         void Configure(RaftOptions options)
         {
@@ -61,18 +53,6 @@ internal sealed class LocalVoter<TState, TCommand, TResult>(LocalVoter.Setup set
     public ValueTask DisposeAsync() => services?.DisposeAsync() ?? default;
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
-
-    /// <summary>Real nodes list their queries in <c>ServeClients</c>. A local voter adds each at its first use.</summary>
-    private void Offer(RaftNode node, RaftQuery query)
-    {
-        lock (gate)
-        {
-            if (queries.ContainsKey(query.Name) || node is not RaftNode<TState, TCommand, TResult> served) return;
-
-            served.Queries.Offer([.. queries.Values, query]);
-            queries.Add(query.Name, query);
-        }
-    }
 
     /// <summary>The voter serves until it is disposed, because the application needs it during its shutdown.</summary>
     private sealed class NoLifetime : IHostApplicationLifetime

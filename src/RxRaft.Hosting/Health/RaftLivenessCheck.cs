@@ -37,6 +37,6 @@ internal sealed class RaftLivenessCheck(
         : null;
 }
 
-/// <summary>Work that a part runs in this process.</summary>
+/// <summary>Work that runs in this process on behalf of a state machine.</summary>
 /// <param name="GetLongestTime">Returns the longest time for which a run has ignored its cancellation; zero if none does.</param>
 internal sealed record StoppingWork(Func<TimeSpan> GetLongestTime);

@@ -13,11 +13,11 @@ internal interface IPeerRequests
     /// <summary>Sets the function that returns the reply to a request of a peer.</summary>
     void Serve(Func<NodeId, byte[], Task<byte[]>> reply);
 
-    /// <summary>Sets the function that returns the reply to a renewal, for the name of a part.</summary>
+    /// <summary>Sets the function that returns the reply to a renewal, for the name of a state machine.</summary>
     void ServeRenewals(Func<string, byte[], byte[]> renew);
 
     /// <inheritdoc cref="OperatorChannel.RenewAsync"/>
-    Task<byte[]?> RenewAsync(NodeId peer, string part, byte[] request, CancellationToken cancellationToken);
+    Task<byte[]?> RenewAsync(NodeId peer, string machineName, byte[] request, CancellationToken cancellationToken);
 
     /// <inheritdoc cref="OperatorChannel.GetSilence"/>
     TimeSpan? GetSilence(NodeId peer);
@@ -35,8 +35,8 @@ internal sealed class TcpPeerRequests(TcpTransport transport) : IPeerRequests
 
     public void ServeRenewals(Func<string, byte[], byte[]> renew) => transport.Operators.RenewalHandler = renew;
 
-    public Task<byte[]?> RenewAsync(NodeId peer, string part, byte[] request, CancellationToken cancellationToken) =>
-        transport.Operators.RenewAsync(peer, part, request, cancellationToken);
+    public Task<byte[]?> RenewAsync(NodeId peer, string machineName, byte[] request, CancellationToken cancellationToken) =>
+        transport.Operators.RenewAsync(peer, machineName, request, cancellationToken);
 
     public TimeSpan? GetSilence(NodeId peer) => transport.Operators.GetSilence(peer);
 

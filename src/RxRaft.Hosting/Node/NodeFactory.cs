@@ -10,7 +10,7 @@ namespace RxRaft.Hosting;
 /// <summary>Opens the storage, the journal and the transport of a node, and starts the node.</summary>
 internal sealed class NodeFactory(
     INodeEnvironment environment, IMeterFactory meterFactory, ILoggerFactory loggerFactory, HostName host, NodeHistory history,
-    HostedOutboxes outboxes, IEnumerable<HandledOutbox> handled, IEnumerable<PartAlarm> alarms, IHostEnvironment? hostEnvironment = null)
+    HostedOutboxes outboxes, IEnumerable<HandledOutbox> handled, IEnumerable<StateAlarm> alarms, IHostEnvironment? hostEnvironment = null)
 {
     /// <summary>Starts a node. If anything fails, everything that was opened is closed again.</summary>
     /// <param name="stopNode">Stops the node when the application disposes it.</param>
@@ -23,8 +23,7 @@ internal sealed class NodeFactory(
     /// <exception cref="System.Net.Sockets.SocketException">The transport cannot listen at its address.</exception>
     public RunningNode StartNode(RaftOptions options, NodeStarter startNode, Func<Task> stopNode, bool willServeClients)
     {
-        var resolved = ResolvedRaftOptions.Resolve(options, host.Name).Match(
-            valid => valid, problems => throw new ArgumentException($"Raft: {string.Join("; ", problems)}"));
+        var resolved = ResolvedRaftOptions.Require(options, host.Name);
         var log = new LogQueue(environment.RunLogging, loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory));
         var eventLogger = new NodeEventLogger(
             resolved.NodeId,

@@ -1,8 +1,5 @@
 using System.Collections.Concurrent;
 using System.Linq;
-using System.Reactive.Linq;
-using System.Reactive.Subjects;
-using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using System.Threading;
 using System.Threading.Tasks;
@@ -24,14 +21,13 @@ namespace RxRaft.Hosting;
 internal sealed class RaftHost(
     NodeStarter startNode, NodeFactory nodeFactory, IOptions<RaftOptions> options, IHostApplicationLifetime lifetime,
     ILoggerFactory loggerFactory, NodeHistory history, INodeEnvironment environment, HostedOutboxes outboxes,
-    ClientServingStarter clientServing, OperatorServingStarter serveOperators, IProcessEnvironment process)
+    ClientServingStarter clientServing, OperatorServingStarter serveOperators, IProcessEnvironment process, NodeStart start)
     : IHostedLifecycleService, IAsyncDisposable
 {
     /// <summary>The time for the node to stop if its state machine or its work hangs, or the shutdown timeout is used up.</summary>
     private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(1);
 
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
-    private readonly ReplaySubject<RaftNode> nodeStarted = new(bufferSize: 1);
     private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource shutdownTimeout = new();       // cancelled when the host no longer waits
     private readonly ConcurrentQueue<Func<CancellationToken, Task>> leaderServiceStops = new();
@@ -41,8 +37,8 @@ internal sealed class RaftHost(
     private Task? transferTask;
     private int stopping;
 
-    /// <summary>The node with its resources, also after it has stopped; null before the start.</summary>
-    public RunningNode? Running { get; private set; }
+    /// <inheritdoc cref="NodeStart.Running"/>
+    public RunningNode? Running => start.Running;
 
     /// <summary>Whether the shutdown of the host or of the node has begun.</summary>
     public bool IsStopping =>
@@ -52,14 +48,8 @@ internal sealed class RaftHost(
     /// <summary>Completes when the node has stopped or halted. If it halted, the host has then been requested to stop.</summary>
     public Task Monitoring { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Emits the node once it has started. Completes when the node is stopped; fails with the reason when it halts.</summary>
-    public IObservable<RaftNode> NodeStarted => Guard(nodeStarted);
-
-    /// <summary>The node's <see cref="RaftNode.Leadership"/>, from its start on.</summary>
-    public IObservable<Leadership> Leadership => Guard(nodeStarted.Take(1).SelectMany(node => node.Leadership));
-
-    /// <summary>The node's <see cref="RaftNode.Lease"/>, from its start on.</summary>
-    public IObservable<Term?> Lease => Guard(nodeStarted.Take(1).SelectMany(node => node.Lease));
+    /// <inheritdoc cref="NodeStart.Node"/>
+    public IObservable<RaftNode> NodeStarted => start.Node;
 
     /// <exception cref="InvalidOperationException">The node has not started.</exception>
     public RaftNode Node => StartedNode.Node;
@@ -74,12 +64,10 @@ internal sealed class RaftHost(
     public TimeSpan DrainTimeout => options.Value.LeadershipTransferTimeout;
 
     private RunningNode StartedNode => Running ?? throw new InvalidOperationException(
-        "The Raft node has not started. It starts with its host, normally before StartAsync of all hosted services. Code that "
-        + $"runs earlier, such as the constructor of a hosted service, can inject IRaftClient<...>, or IObservable<{nameof(RaftNode)}> or "
-        + $"IObservable<{nameof(RaftNode)}<...>>, which emits the node once it has started");
+        "The Raft node has not started. It starts with its host, normally before StartAsync of all hosted services");
 
     public static ObjectDisposedException CreateDisposedFailure() =>
-        new(nameof(RaftNode), "The host was disposed before its node had started");
+        new(nameof(RaftNode), "The host was stopped or disposed before its node had started");
 
     /// <summary>Registers a leader service, which must return before the node transfers leadership.</summary>
     public void StopBeforeTransfer(Func<CancellationToken, Task> stopService) => leaderServiceStops.Enqueue(stopService);
@@ -93,7 +81,11 @@ internal sealed class RaftHost(
         {
             startFailure?.Throw();
             if (Running is not null) return;
-            if (isDisposed) throw CreateDisposedFailure();
+            if (isDisposed || lifetime.ApplicationStopped.IsCancellationRequested)
+            {
+                start.End(reason: null);
+                throw CreateDisposedFailure();
+            }
 
             try
             {
@@ -102,24 +94,37 @@ internal sealed class RaftHost(
             catch (Exception failure)
             {
                 startFailure = ExceptionDispatchInfo.Capture(failure);
+                start.End(failure);
                 throw;
             }
         }
     }
 
-    /// <summary>Calls <see cref="Start"/> on another thread, unless the result is disposed before.</summary>
-    /// <remarks>The caller may be the constructor of a service that the start needs.</remarks>
-    public IDisposable ScheduleStart(Action<Exception> onFailure) => Time.CreateTimer(_ =>
+    /// <summary>Returns the node, and first starts it on another thread if the host has not done that.</summary>
+    /// <exception cref="RaftRequestException">The start takes longer than a request may.</exception>
+    /// <remarks>
+    /// The host may never start without the reply, as when a program takes a lock for its migrations between Build and Run.
+    /// The caller may also be the constructor of a service that the start needs.
+    /// </remarks>
+    public async Task<RaftNode> StartAndWaitAsync(CancellationToken cancellationToken)
     {
+        using var timer = Time.CreateTimer(_ => TryStart(), state: null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        using var timeout = new LinkedTimeout(options.Value.RequestTimeout, Time, cancellationToken);
         try
         {
-            Start();
+            await start.WaitAsync(timeout.Token).ContinueInline();
         }
-        catch (Exception failure)
+        catch (OperationCanceledException) when (timeout.Token.IsCancellationRequested)
         {
-            onFailure(failure);
+            cancellationToken.ThrowIfCancellationRequested();
+            throw RaftRequestException.ForTimeout("the node is still starting", mayHaveEffect: false);
         }
-    }, state: null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+
+        return Running?.Node ?? throw CreateDisposedFailure();
+    }
+
+    /// <inheritdoc cref="NodeStart.WaitAsync"/>
+    public Task WaitForStartAsync(CancellationToken cancellationToken) => start.WaitAsync(cancellationToken);
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -181,27 +186,33 @@ internal sealed class RaftHost(
         EndNodeStarted();
     }
 
+    private void TryStart()
+    {
+        try
+        {
+            Start();
+        }
+        catch (Exception)
+        {
+            // All who wait for the start have got it.
+        }
+    }
+
     private void StartNode()
     {
+        start.LogObserverFailure = LogObserverFailure;
         var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask(), clientServing.IsNeeded);
-        Running = running;
+        start.Running = running;
         serveOperators(running);
-        running.Resources.Peers.ServeRenewals((part, request) => running.Node.FindPart(part)?.LeaseRenewer?.Renew(request) ?? []);
+        running.Resources.Peers.ServeRenewals((name, request) => running.Node.Machines.Find(name)?.LeaseRenewer?.Renew(request) ?? []);
         Monitoring = MonitorNodeAsync(running.Node);
         if (clientServing.IsNeeded) clientServing.Start(this);
-        nodeStarted.OnNext(running.Node);
+        start.OnStarted(running.Node);
         _ = Monitoring.ContinueWith(
             _ => EndNodeStarted(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private IObservable<T> Guard<T>(IObservable<T> source, [CallerMemberName] string name = "") =>
-        source.Guard(failure => LogObserverFailure(name, failure));
-
-    private void EndNodeStarted()
-    {
-        if (Running?.Node.Completion.Exception?.InnerException is { } reason) nodeStarted.OnError(reason);
-        else nodeStarted.OnCompleted();
-    }
+    private void EndNodeStarted() => start.End(Running?.Node.Completion.Exception?.InnerException);
 
     /// <exception cref="ObjectDisposedException">The node has already ended, so there is no leadership to transfer.</exception>
     private async Task GiveUpLeadershipAsync(RaftNode node, CancellationToken cancellationToken)

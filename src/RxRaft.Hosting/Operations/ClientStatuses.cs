@@ -12,13 +12,18 @@ internal static class ClientStatuses
     /// <summary>Describes the clients of one node.</summary>
     public static IReadOnlyList<ClientStatus> Describe(ClientAdmission clients) => Limit(
         from pair in clients.CountVersions()
-        from part in GetParts(pair.Key)
-        let client = pair.Key with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel }
+        from machine in GetStateMachines(pair.Key)
+        let client = pair.Key with { MinFeatureLevel = machine.MinFeatureLevel, MaxFeatureLevel = machine.MaxFeatureLevel }
         select new ClientStatus
         {
-            Application = client.Application, ApplicationVersion = client.ApplicationVersion, Version = client.LibraryVersion,
-            MinFeatureLevel = client.MinFeatureLevel, MaxFeatureLevel = client.MaxFeatureLevel, Count = pair.Value,
-            Part = part.Name == PartLevel.Main ? null : part.Name, Problem = clients.FindRejection(part.Name, client)?.Reason,
+            Application = client.Application,
+            ApplicationVersion = client.ApplicationVersion,
+            Version = client.LibraryVersion,
+            MinFeatureLevel = client.MinFeatureLevel,
+            MaxFeatureLevel = client.MaxFeatureLevel,
+            Count = pair.Value,
+            StateMachine = machine.Name == StateMachineLevel.Main ? null : machine.Name,
+            Problem = clients.FindRejection(machine.Name, client)?.Reason,
         });
 
     /// <summary>Combines the clients of all nodes. A sum would count each client once for each node.</summary>
@@ -27,9 +32,10 @@ internal static class ClientStatuses
         group client by client with { Count = 0, Problem = null } into same
         select same.Key with { Count = same.Max(client => client.Count), Problem = FindProblem(same) });
 
-    private static IEnumerable<PartSupport> GetParts(ClientVersion client) => client is { MaxFeatureLevel: 0, Parts: not [] }
-        ? client.Parts
-        : client.Parts.Prepend(new(PartLevel.Main, client.MinFeatureLevel, client.MaxFeatureLevel));
+    private static IEnumerable<StateMachineSupport> GetStateMachines(ClientVersion client) =>
+        client is { MaxFeatureLevel: 0, StateMachines: not [] }
+            ? client.StateMachines
+            : client.StateMachines.Prepend(new(StateMachineLevel.Main, client.MinFeatureLevel, client.MaxFeatureLevel));
 
     /// <remarks>The oldest clients stay visible, because they decide whether the feature level may rise.</remarks>
     private static List<ClientStatus> Limit(IEnumerable<ClientStatus> clients)
@@ -38,14 +44,18 @@ internal static class ClientStatuses
             .ThenBy(client => client.Application, StringComparer.Ordinal)
             .ThenBy(client => client.ApplicationVersion, StringComparer.Ordinal)
             .ThenBy(client => client.Version, StringComparer.Ordinal).ThenBy(client => client.MinFeatureLevel)
-            .ThenBy(client => client.Part, StringComparer.Ordinal).ToList();
+            .ThenBy(client => client.StateMachine, StringComparer.Ordinal).ToList();
         if (sorted.Count <= MaxCount) return sorted;
 
         var rest = sorted[(MaxCount - 1)..];
         var combined = new ClientStatus
         {
-            Application = Any, ApplicationVersion = Any, Version = Any, MinFeatureLevel = rest.Min(client => client.MinFeatureLevel),
-            MaxFeatureLevel = rest.Min(client => client.MaxFeatureLevel), Count = rest.Sum(client => client.Count),
+            Application = Any,
+            ApplicationVersion = Any,
+            Version = Any,
+            MinFeatureLevel = rest.Min(client => client.MinFeatureLevel),
+            MaxFeatureLevel = rest.Min(client => client.MaxFeatureLevel),
+            Count = rest.Sum(client => client.Count),
         };
         return [.. sorted[..(MaxCount - 1)], combined with { Problem = FindProblem(rest) }];
     }

@@ -37,8 +37,8 @@ public sealed record ClusterStatus
     public string? ToleranceDescription { get; init; }
 
     /// <summary>
-    /// Why a feature level or a new part waits, and what to do, in one line of English: a member is too old, a member holds it back, or
-    /// <c>UpgradeState</c> fails. Null if no upgrade is under way.
+    /// Why a feature level or a new state machine waits, and what to do, in one line of English: a member is too old, a member holds
+    /// it back, or <c>UpgradeState</c> fails. Null if no upgrade is under way.
     /// </summary>
     public string? UpgradeDescription { get; init; }
 
@@ -71,8 +71,8 @@ public sealed record ClientStatus
     /// <summary>Their number at the member that has the most. A client connects to every member that it can reach.</summary>
     public required int Count { get; init; }
 
-    /// <summary>The part that the levels belong to; null for the main state machine.</summary>
-    public string? Part { get; init; }
+    /// <summary>The state machine that the levels belong to; null for the main one.</summary>
+    public string? StateMachine { get; init; }
 
     /// <summary>Why a member rejects their requests, in one line of English; null if they are served.</summary>
     public string? Problem { get; init; }
@@ -160,7 +160,7 @@ public sealed record NodeReport
     /// <summary>The size of the snapshot.</summary>
     public required long SnapshotBytes { get; init; }
 
-    /// <summary>The estimated memory of each state in bytes, by the name of its part, or <c>main</c>. Empty until it is measured.</summary>
+    /// <summary>The estimated memory of each state in bytes, by the name of its state machine. Empty until it is measured.</summary>
     public IReadOnlyDictionary<string, long> StateBytes { get; init => field = value ?? NoSizes; } = NoSizes;
 
     /// <summary>By how many bytes the states can grow until <see cref="Limits.MaxStateBytes"/>; null until they are measured.</summary>
@@ -178,8 +178,8 @@ public sealed record NodeReport
     /// <summary>The highest feature level that the node's main state machine supports; 0 if it has none.</summary>
     public required int MaxFeatureLevel { get; init; }
 
-    /// <summary>The parts of the node's program.</summary>
-    public IReadOnlyList<PartStatus> Parts { get; init => field = value ?? []; } = [];
+    /// <summary>The state machines of the node's program, besides <c>main</c>.</summary>
+    public IReadOnlyList<StateMachineStatus> StateMachines { get; init => field = value ?? []; } = [];
 
     /// <summary>The version of RxRaft.</summary>
     public required string Version { get; init; }
@@ -194,13 +194,13 @@ public sealed record NodeReport
     public string? Problem { get; init; }
 }
 
-/// <summary>A part of one node.</summary>
-public sealed record PartStatus
+/// <summary>A named state machine of one node.</summary>
+public sealed record StateMachineStatus
 {
     /// <summary>Its name.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Its active level, as far as the node knows; 0 until the part is active.</summary>
+    /// <summary>Its active level, as far as the node knows; 0 until the state machine is active.</summary>
     public required int FeatureLevel { get; init; }
 
     /// <summary>Its level in the node's snapshot, at least 1. Do not raise its lowest level above this.</summary>

@@ -9,7 +9,9 @@ internal sealed class HostedOperators(
     IOptions<RaftOptions> options, NodeHistory history, INodeEnvironment environment, IEnumerable<NodeDrain> drains,
     ILoggerFactory loggerFactory)
 {
-    private OperatorRequestHandler? handler;
+    private volatile OperatorRequestHandler? handler;
+
+    public bool HasStarted => handler is not null;
 
     /// <exception cref="RaftRequestException">The node has not started.</exception>
     public OperatorRequestHandler Handler =>

@@ -5,24 +5,24 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Lets one part move work away from a node before that is removed. Afterwards the node could propose nothing.</summary>
+/// <summary>Lets one state machine move work away from a node before that is removed. Afterwards the node could propose nothing.</summary>
 /// <param name="RunAsync">Gets the leader, and the node that is to be removed. Never fails.</param>
 internal sealed record NodeDrain(Func<RaftNode, NodeId, TimeProvider, Task> RunAsync)
 {
     /// <summary>The wait is limited, because the node may be dead, or its work slow to stop.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
 
-    public static NodeDrain Create<TState, TCommand, TResult>(
-        string part, Func<NodeId, TCommand> createCommand, Func<TState, NodeId, bool> isDrained) => new(async (leader, target, time) =>
+    public static NodeDrain Create<TState>(
+        Func<NodeId, ICommand<TState>> createCommand, Func<TState, NodeId, bool> isDrained) => new(async (leader, target, time) =>
     {
-        var node = (RaftNode<TState, TCommand, TResult>)leader.FindPart(part)!;
+        var node = leader.Machines.Get<TState>();
         using var timeout = new CancellationTokenSource(MaxWait, time);
         try
         {
             if (isDrained(node.LatestState.State, target)) return;
 
-            await node.ProposeAsync(createCommand(target), timeout.Token).ConfigureAwait(false);
-            await node.States.Any(state => isDrained(state, target)).ToTask(timeout.Token).ConfigureAwait(false);
+            await node.Client.ProposeAsync(createCommand(target), timeout.Token).ConfigureAwait(false);
+            await node.Client.States.Any(state => isDrained(state, target)).ToTask(timeout.Token).ConfigureAwait(false);
         }
         catch (Exception)
         {

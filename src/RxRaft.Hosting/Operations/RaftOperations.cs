@@ -1,12 +1,14 @@
 using System.Buffers;
 using System.Collections.Generic;
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Inspects and changes the cluster from any member. Inject it; all methods are thread-safe.</summary>
+/// <summary>Inspects and changes the cluster from any member. Inject it at any time; it is thread-safe.</summary>
 /// <remarks>
+/// A request starts the node if the host has not done that yet, and waits for that start up to <c>RequestTimeout</c>.
 /// Requests for the leader travel over the Raft connection, and wait up to two maximum election timeouts for a leader. Nothing here
 /// checks permissions: the caller must. A cancellation ends only the wait, so the request may still take effect.
 /// </remarks>
@@ -14,8 +16,10 @@ public sealed class RaftOperations
 {
     private readonly RaftHost host;
     private readonly HostedOperators operators;
+    private readonly bool startsNode;
 
-    internal RaftOperations(RaftHost host, HostedOperators operators) => (this.host, this.operators) = (host, operators);
+    internal RaftOperations(RaftHost host, HostedOperators operators, bool startsNode = true) =>
+        (this.host, this.operators, this.startsNode) = (host, operators, startsNode);
 
     private OperatorRequestHandler Handler => operators.Handler;
 
@@ -25,9 +29,12 @@ public sealed class RaftOperations
         : throw new RaftRequestException(RequestFailure.Unavailable, $"{host.Node.Id} has stopped: try another node");
 
     /// <summary>Describes this node and all members. Needs no leader, and waits at most a second for the other nodes.</summary>
-    /// <exception cref="RaftRequestException">The node has not started.</exception>
-    public async Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        await Handler.Status.CollectAsync(cancellationToken).ConfigureAwait(false);
+    /// <exception cref="RaftRequestException">The node is still starting.</exception>
+    public async Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default)
+    {
+        await StartNodeAsync(cancellationToken).ConfigureAwait(false);
+        return await Handler.Status.CollectAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Checks that the cluster would keep working if a node stopped now. Asks all members, and changes nothing.</summary>
     /// <param name="id">The node; null for this one.</param>
@@ -40,6 +47,7 @@ public sealed class RaftOperations
     /// <remarks>It reserves nothing: two nodes that ask at the same time may both succeed, so stop one at a time.</remarks>
     public async Task EnsureCanStopAsync(NodeId? id = null, CancellationToken cancellationToken = default)
     {
+        await StartNodeAsync(cancellationToken).ConfigureAwait(false);
         var node = id ?? Node.Id;
         var tolerance = await Handler.Status.CollectToleranceAsync(cancellationToken).ConfigureAwait(false)
             ?? throw new RaftRequestException(RequestFailure.Unavailable, $"There is no leader: {Node.DescribeDelay()}");
@@ -65,7 +73,7 @@ public sealed class RaftOperations
         ExecuteAtLeaderAsync(new(OperatorRequest.AddLearner, id.Value, address), cancellationToken);
 
     /// <summary>Removes a member, which may be dead or the leader (§4.2.2). Succeeds if it was removed before.</summary>
-    /// <remarks>Parts that have a drain first get up to 3 s to move work away from it.</remarks>
+    /// <remarks>State machines that have a drain first get up to 3 s to move work away from it.</remarks>
     /// <exception cref="RaftRequestException">The request has failed.</exception>
     public Task RemoveMemberAsync(NodeId id, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Remove, id.Value), cancellationToken);
@@ -87,7 +95,7 @@ public sealed class RaftOperations
         ExecuteAtLeaderAsync(new(OperatorRequest.ConfirmRestore), cancellationToken);
 
     /// <summary>
-    /// Activates the feature levels and parts that <see cref="ProtocolOptions.HoldUpgrades"/> holds back, without a restart.
+    /// Activates the feature levels and new state machines that <see cref="ProtocolOptions.HoldUpgrades"/> holds back, without a restart.
     /// <b>The previous release cannot run after that.</b> The option stays, and holds the next release.
     /// </summary>
     /// <exception cref="RaftRequestException">
@@ -110,7 +118,7 @@ public sealed class RaftOperations
     /// <summary>Takes a snapshot at this node, which shortens its log (§5.1). Needs no leader.</summary>
     /// <exception cref="RaftRequestException">The request has failed.</exception>
     public async Task TakeSnapshotAsync(CancellationToken cancellationToken = default) =>
-        await Node.TakeSnapshotAsync(cancellationToken).ConfigureAwait(false);
+        await (await GetNodeAsync(cancellationToken).ConfigureAwait(false)).TakeSnapshotAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>Takes a backup from this node, with every write that was acknowledged before the call.</summary>
     /// <param name="allowStale">Takes the node's whole log instead, without a leader: see <see cref="BackupInfo.MayBeStale"/>.</param>
@@ -118,7 +126,7 @@ public sealed class RaftOperations
     /// <exception cref="RaftRequestException">The request has failed.</exception>
     public async Task<Backup> CreateBackupAsync(bool allowStale = false, CancellationToken cancellationToken = default)
     {
-        var node = Node;
+        var node = await GetNodeAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             return await node.CreateBackupAsync(new(Handler.Status.Cluster), allowStale, cancellationToken).ConfigureAwait(false);
@@ -133,37 +141,37 @@ public sealed class RaftOperations
     /// <summary>Creates an empty cluster without the listed nodes that do not answer: see <see cref="RaftNode.BootstrapAsync"/>.</summary>
     /// <exception cref="RaftRequestException">The request has failed.</exception>
     public async Task BootstrapAsync(CancellationToken cancellationToken = default) =>
-        await Node.BootstrapAsync(cancellationToken).ConfigureAwait(false);
+        await (await GetNodeAsync(cancellationToken).ConfigureAwait(false)).BootstrapAsync(cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Proposes an operator's command to a part. A part offers its operations as extension methods that call this.</summary>
-    /// <param name="part">This node must have it.</param>
+    /// <summary>Proposes an operator's command. Extension methods call this to offer the operations of a state machine.</summary>
     /// <param name="command">It is applied at most once, and only after this node has confirmed that it is current.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">
-    /// The request has failed. Only with <see cref="RequestFailure.Unknown"/> may the command have been applied.
+    /// The request has failed, or this node has no such state machine. Only with <see cref="RequestFailure.Unknown"/> may the command have
+    /// been applied.
     /// </exception>
-    public Task<TResult> ProposeAsync<TState, TCommand, TResult>(
-        RaftPart<TState, TCommand, TResult> part, TCommand command, CancellationToken cancellationToken = default)
+    public Task<TResult> ProposeAsync<TState, TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(part);
-        return ChangeAsync(token => GetPart(part).ProposeAsync(command, token), "Look at the parts", cancellationToken);
+        ArgumentNullException.ThrowIfNull(command);
+        return ChangeAsync(token => GetStateMachine<TState>().Client.ProposeAsync(command, token), "Look at the state", cancellationToken);
     }
 
-    /// <summary>Describes the current states of the parts.</summary>
-    internal async Task<IReadOnlyList<PartReport>> DescribePartsAsync(int maxRows, CancellationToken cancellationToken)
+    /// <summary>Describes the current states of the state machines.</summary>
+    internal async Task<IReadOnlyList<TableReport>> GetTablesAsync(int maxRows, CancellationToken cancellationToken)
     {
         await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
-        return PartReports.Create(Node, maxRows);
+        return TableReports.Create(Node, maxRows);
     }
 
-    /// <summary>Returns a function that serializes the current state of a part, or of <see cref="PartLevel.Main"/>.</summary>
-    internal async Task<Action<IBufferWriter<byte>>> ReadStateAsync(string part, CancellationToken cancellationToken)
+    /// <summary>Returns a function that serializes the current state of a state machine.</summary>
+    internal async Task<Action<IBufferWriter<byte>>> ReadStateAsync(string name, CancellationToken cancellationToken)
     {
-        var machine = part == PartLevel.Main ? Node : Node.FindPart(part) ?? throw new RaftRequestException(
-            RequestFailure.Rejected, $"{Node.Id} has no part '{Handshake.SanitizeForLog(part)}': the status lists the parts");
+        var machines = (await GetNodeAsync(cancellationToken).ConfigureAwait(false)).Machines;
+        var found = machines.All.FirstOrDefault(machine => machine.Name == name) ?? throw new RaftRequestException(
+            RequestFailure.Rejected, $"{Node.Id} has no state machine '{Handshake.SanitizeForLog(name)}'. It has: "
+            + string.Join(", ", machines.All.Select(machine => machine.Name).DefaultIfEmpty("none")));
         await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
-        return machine.CaptureState()
-            ?? throw new RaftRequestException(RequestFailure.Rejected, $"{Node.Id} has no main state machine: name a part");
+        return machines.Find(found.ProtocolName)!.CaptureState();
     }
 
     /// <param name="advice">What to do if the outcome is unknown.</param>
@@ -182,7 +190,7 @@ public sealed class RaftOperations
 
     internal async Task WaitUntilCurrentAsync(CancellationToken cancellationToken)
     {
-        var requests = Node.Runtime.Clients;
+        var requests = (await GetNodeAsync(cancellationToken).ConfigureAwait(false)).Runtime.Clients;
         try
         {
             await requests.Repeat(deadline => requests.Confirm(deadline, cancellationToken), cancellationToken).ConfigureAwait(false);
@@ -194,13 +202,28 @@ public sealed class RaftOperations
         }
     }
 
-    private RaftNode<TState, TCommand, TResult> GetPart<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part) =>
-        Node.FindPart(part.Name) as RaftNode<TState, TCommand, TResult>
-        ?? throw new RaftRequestException(RequestFailure.Rejected, $"{Node.Id} has no part '{part.Name}': add it at every node");
+    /// <summary>Returns operations that fail at once while the node has not started. The tool then tries another node.</summary>
+    internal RaftOperations WithoutStart() => new(host, operators, startsNode: false);
+
+    /// <summary>Starts the node, unless it can answer operators already.</summary>
+    private Task StartNodeAsync(CancellationToken cancellationToken) =>
+        operators.HasStarted || !startsNode ? Task.CompletedTask : host.StartAndWaitAsync(cancellationToken);
+
+    /// <exception cref="RaftRequestException">The node does not run.</exception>
+    internal async Task<RaftNode> GetNodeAsync(CancellationToken cancellationToken)
+    {
+        await StartNodeAsync(cancellationToken).ConfigureAwait(false);
+        return Node;
+    }
+
+    private StateMachineNode<TState> GetStateMachine<TState>() => Node.Machines.Find<TState>() ?? throw new RaftRequestException(
+        RequestFailure.Rejected, $"{Node.Id} has no state machine with the state {typeof(TState).Name}: add it at every node");
 
     private async Task ExecuteAtLeaderAsync(OperatorRequest request, CancellationToken cancellationToken)
     {
         if (request.Node == 0) throw new RaftRequestException(RejectionCause.InvalidValue, "The id is 0: ids of nodes start at 1");
+
+        await StartNodeAsync(cancellationToken).ConfigureAwait(false);
         if (request.Address is { } address) request = request with { Address = NormalizeAddress(address) };
 
         var (start, options) = (host.Time.GetTimestamp(), Node.State.Options);

@@ -86,11 +86,11 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     {
         if (nodes.MinBy(node => node.StateRoomBytes) is not { StateRoomBytes: { } room } fullest) return null;
 
-        var parts = fullest.StateBytes.OrderByDescending(part => part.Value).Select(part => $"{part.Key} {TextFormat.Bytes(part.Value)}");
+        var sizes = fullest.StateBytes.OrderByDescending(size => size.Value).Select(size => $"{size.Key} {TextFormat.Bytes(size.Value)}");
         var admission = nodes.Max(node => node.AdmissionSeconds) is { } seconds
             ? TextFormat.Invariant($"; all commands are admitted for another {seconds:0} s")
             : "";
-        return $"State at S{fullest.Id}: {string.Join(", ", parts)}; "
+        return $"State at S{fullest.Id}: {string.Join(", ", sizes)}; "
             + (room > 0 ? $"room for {TextFormat.Bytes(room)} more" : "full") + admission;
     }
 
@@ -116,8 +116,12 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         var leader = state.LeaderId.Case is NodeId id ? id.Value : (ulong?)null;
         return new()
         {
-            Cluster = options.Cluster, Leader = leader, Term = state.CurrentTerm.Value, FeatureLevel = metadata.FeatureLevel,
-            LibraryLevel = metadata.LibraryLevel, Node = DescribeNode(state),
+            Cluster = options.Cluster,
+            Leader = leader,
+            Term = state.CurrentTerm.Value,
+            FeatureLevel = metadata.FeatureLevel,
+            LibraryLevel = metadata.LibraryLevel,
+            Node = DescribeNode(state),
             Members = [.. state.Configuration.Members.Select(member => DescribeMember(state, member))],
             UpgradeDescription = state.LastLog == LogPosition.Zero ? null : UpgradeText.DescribeProgress(state).Case as string,
             Clients = ClientStatuses.Describe(running.Resources.Clients),
@@ -137,7 +141,10 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         var address = state.Configuration.Metadata.Addresses.Find(member).Case as string ?? Peers.Addresses.GetValueOrDefault(member);
         return new()
         {
-            Id = member.Value, Address = address, IsVoter = state.Configuration.IsVoter(member), Lag = match > commit ? 0 : commit - match,
+            Id = member.Value,
+            Address = address,
+            IsVoter = state.Configuration.IsVoter(member),
+            Lag = match > commit ? 0 : commit - match,
             LastContactSeconds = member == state.Self ? 0 : Peers.GetSilence(member)?.TotalSeconds,
         };
     }
@@ -159,18 +166,22 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         LogBytes = state.Log.Size - state.Log.GetSizeUpTo(state.Log.Base.Index),
         SnapshotIndex = state.Snapshot.LastIncluded.Index.Value,
         SnapshotBytes = state.Snapshot.Size,
-        StateBytes = (state.Space.Sizes?.Parts ?? []).ToDictionary(size => ClientPermissions.GetName(size.Part), size => size.Bytes),
+        StateBytes = (state.Space.Sizes?.StateMachines ?? [])
+            .ToDictionary(size => ClientPermissions.GetName(size.StateMachine), size => size.Bytes),
         StateRoomBytes = StateQuota.GetRoom(state),
         AdmissionSeconds = StateQuota.GetAdmissionTime(state)?.TotalSeconds,
         SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.FeatureLevel),
         DiskLatencySeconds = running.Storage.Latency.TotalSeconds,
-        MaxFeatureLevel = state.Identity.Info.GetMaxFeatureLevel(PartLevel.Main),
-        Parts = state.Identity.Info.Parts.Where(part => part.Name != PartLevel.Main).Select(part => new PartStatus
-        {
-            Name = part.Name, FeatureLevel = state.Configuration.Metadata.GetFeatureLevel(part.Name),
-            SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.GetFeatureLevel(part.Name)),
-            MaxFeatureLevel = part.MaxFeatureLevel,
-        }).ToValueList(),
+        MaxFeatureLevel = state.Identity.Info.GetMaxFeatureLevel(StateMachineLevel.Main),
+        StateMachines = state.Identity.Info.StateMachines
+            .Where(machine => machine.Name != StateMachineLevel.Main)
+            .Select(machine => new StateMachineStatus
+            {
+                Name = machine.Name,
+                FeatureLevel = state.Configuration.Metadata.GetFeatureLevel(machine.Name),
+                SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.GetFeatureLevel(machine.Name)),
+                MaxFeatureLevel = machine.MaxFeatureLevel,
+            }).ToValueList(),
         Version = ProgramVersion.OfLibrary,
         ApplicationVersion = ProgramVersion.OfApplication,
         Alarms = [.. state.Alarms.Map(alarm => $"{alarm.Kind}")],

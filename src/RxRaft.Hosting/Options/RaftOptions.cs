@@ -101,8 +101,8 @@ public sealed record RaftOptions : CommonNodeOptions
 
     /// <summary>
     /// Whether the host stops if the node halts, so that both can be restarted. By default on. It also sets
-    /// <see cref="Environment.ExitCode"/> to 1, unless it is already set. A <c>Main</c> that returns its own exit code can check
-    /// <see cref="RaftNode.Completion"/>.
+    /// <see cref="Environment.ExitCode"/> to 1, unless it is already set. A <c>Main</c> that returns a number should return
+    /// that value.
     /// </summary>
     public bool StopHostOnFailure { get; set; } = true;
 

@@ -3,10 +3,10 @@ using Microsoft.Extensions.Options;
 namespace RxRaft.Hosting;
 
 /// <summary>Reports all problems with the options when the host starts, before the node opens its storage.</summary>
-internal sealed class RaftOptionsValidator(Func<string> getHostName) : IValidateOptions<RaftOptions>
+internal sealed class RaftOptionsValidator(HostName host) : IValidateOptions<RaftOptions>
 {
     public ValidateOptionsResult Validate(string? name, RaftOptions options) =>
-        ResolvedRaftOptions.Resolve(options, getHostName()).Match(
+        ResolvedRaftOptions.Resolve(options, host.Name).Match(
             _ => ValidateOptionsResult.Success,
             problems => ValidateOptionsResult.Fail(problems.ConcatStrict(GetHints(options)).Map(problem => $"Raft: {problem}")));
 

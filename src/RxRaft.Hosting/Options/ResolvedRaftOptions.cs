@@ -17,6 +17,10 @@ internal sealed record ResolvedRaftOptions(
     private Seq<string> Problems => Transport.Problems
         .ConcatStrict(InitialConfiguration.Match(configuration => Protocol.FindProblems(NodeId, configuration), Protocol.FindProblems));
 
+    /// <exception cref="ArgumentException">Options are invalid. The message lists all problems.</exception>
+    public static ResolvedRaftOptions Require(RaftOptions options, string hostName) =>
+        Resolve(options, hostName).Match(valid => valid, problems => throw new ArgumentException($"Raft: {string.Join("; ", problems)}"));
+
     /// <summary>Converts the options, or returns all problems, each with the invalid value.</summary>
     /// <param name="hostName">Used if <see cref="RaftOptions.IdFromHostName"/> is set.</param>
     public static Validation<string, ResolvedRaftOptions> Resolve(RaftOptions options, string hostName)

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The state machine of a part that works only together with other services of its node.</summary>
+/// <summary>A state machine that works only together with other services of its node.</summary>
 [Experimental("RXRAFT002")]
 public interface IHostedStateMachine
 {

@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>What the remote clients and the parts of a host get from their process. A simulation replaces it.</summary>
+/// <summary>What the remote clients and the state machines of a host get from their process. A simulation replaces it.</summary>
 internal interface IProcessEnvironment
 {
     INetwork Network { get; }

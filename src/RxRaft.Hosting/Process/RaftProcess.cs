@@ -3,18 +3,19 @@ using System.Reactive.Concurrency;
 
 namespace RxRaft.Hosting;
 
-/// <summary>What the client of a part needs from its process, also in virtual time. Inject it after <c>AddPart</c>. Thread-safe.</summary>
+/// <summary>What the client of a state machine needs from its process, also in virtual time. Thread-safe.</summary>
+/// <remarks>Inject it after <c>AddStateMachine</c>.</remarks>
 [Experimental("RXRAFT002")]
 public sealed class RaftProcess : IDisposable
 {
     private readonly IProcessEnvironment environment;
-    private readonly Lazy<IScheduler> leaseScheduler, partScheduler;
+    private readonly Lazy<IScheduler> leaseScheduler, workScheduler;
 
     internal RaftProcess(IProcessEnvironment environment)
     {
         this.environment = environment;
         leaseScheduler = new(() => environment.CreateLeaseScheduler("RxRaft leases"));
-        partScheduler = new(() => environment.CreateLeaseScheduler("RxRaft parts"));
+        workScheduler = new(() => environment.CreateLeaseScheduler("RxRaft work"));
     }
 
     /// <summary>The clock and the timers for leases. It ends with the host.</summary>
@@ -25,7 +26,7 @@ public sealed class RaftProcess : IDisposable
     public IScheduler LeaseScheduler => leaseScheduler.Value;
 
     /// <summary>For the replies and timers of workers, and for alarms. Their number grows, and renewals must not wait for them.</summary>
-    internal IScheduler PartScheduler => partScheduler.Value;
+    internal IScheduler WorkScheduler => workScheduler.Value;
 
     /// <inheritdoc cref="IProcessEnvironment.Time"/>
     internal TimeProvider Time => environment.Time;
@@ -46,6 +47,6 @@ public sealed class RaftProcess : IDisposable
         if (OutlastsHost) return;
 
         if (leaseScheduler.IsValueCreated) (LeaseScheduler as IDisposable)?.Dispose();
-        if (partScheduler.IsValueCreated) (PartScheduler as IDisposable)?.Dispose();
+        if (workScheduler.IsValueCreated) (WorkScheduler as IDisposable)?.Dispose();
     }
 }

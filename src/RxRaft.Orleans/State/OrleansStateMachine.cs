@@ -8,7 +8,7 @@ using static RxRaft.Orleans.OrleansCommand;
 namespace RxRaft.Orleans;
 
 /// <summary>Applies the writes of all providers. A result says if the command has succeeded; its revision is then the new ETag.</summary>
-internal sealed class OrleansStateMachine() : JsonStateMachine<OrleansState, OrleansCommand, Answer<bool>>(Json)
+internal sealed class OrleansStateMachine() : RaftStateMachine<OrleansState>(Json)
 {
     /// <summary>
     /// Orleans removes dead silos itself, unless that is turned off. But it must read the table first, which must fit into a frame.
@@ -17,15 +17,21 @@ internal sealed class OrleansStateMachine() : JsonStateMachine<OrleansState, Orl
 
     public static JsonSerializerOptions Json { get; } = new() { Converters = { new ByteStringConverter() } };
 
+    public static OrleansStateMachine Instance { get; } = new();
+
+    public override string Name => "orleans";
+
+    public override IEnumerable<RaftQuery> Queries => OrleansQueries.All;
+
     public override OrleansState InitialState => new(0, default, default, default);
 
     // Without its membership, no silo could run the code that clears a grain.
-    public override bool FreesMemory(OrleansCommand command) =>
+    public override bool FreesMemory(ICommand<OrleansState> command) =>
         command is not (OrleansCommand.WriteReminder or OrleansCommand.WriteGrain { Data: not null });
 
     public static string ToETag(ulong revision) => revision.ToString(CultureInfo.InvariantCulture);
 
-    public override (OrleansState State, Answer<bool> Result) Apply(OrleansState state, OrleansCommand command, ApplyContext context)
+    public static (OrleansState State, Answer<bool> Result) ApplyCommand(OrleansState state, OrleansCommand command)
     {
         var revision = state.Revision + 1;
         return TryApply(state, command, ToETag(revision)) is { } changed
@@ -37,7 +43,23 @@ internal sealed class OrleansStateMachine() : JsonStateMachine<OrleansState, Orl
     /// Removes all silos, and so the gateways. New silos would otherwise join those of the old cluster, which may still run elsewhere.
     /// </summary>
     public override OrleansState ApplyRestore(OrleansState state, bool isClone, ApplyContext context) =>
-        state.Tables.Fold(state, (current, table) => Apply(current, new RemoveAllSilos(table.ClusterId), context).State);
+        state.Tables.Fold(state, (current, table) => ApplyCommand(current, new RemoveAllSilos(table.ClusterId)).State);
+
+    public override IEnumerable<StateTable> Describe(OrleansState state, DateTimeOffset now) =>
+        [DescribeSilos(state), DescribeSizes(state)];
+
+    /// <summary>Dead silos come last, because there may be a thousand.</summary>
+    private static StateTable DescribeSilos(OrleansState state) => new(
+        "silos", ["cluster", "name", "address", "status", "node", "last heartbeat"],
+        from table in state.Tables.ToList()
+        from row in table.Rows.ToList()
+        orderby row.Status == SiloStatus.Dead, table.ClusterId, row.SiloName
+        let node = row.Node is { } id ? $"{new NodeId(id)}" : ""
+        let heartbeat = new DateTime(row.IAmAliveTime, DateTimeKind.Utc).ToString("u", CultureInfo.InvariantCulture)
+        select new[] { table.ClusterId, row.SiloName, row.Address, $"{row.Status}", node, heartbeat });
+
+    private static StateTable DescribeSizes(OrleansState state) =>
+        new("sizes", ["table", "rows"], [["reminders", $"{state.Reminders.Count}"], ["grain states", $"{state.Grains.Count}"]]);
 
     private static OrleansState? TryApply(OrleansState state, OrleansCommand command, string eTag) => command switch
     {

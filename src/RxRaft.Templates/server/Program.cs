@@ -6,7 +6,7 @@ using Service._1;
 var builder = WebApplication.CreateSlimBuilder(args);
 var section = builder.Configuration.GetSection("Raft");
 #if StateMachine
-var raft = builder.Services.AddRaft(section, new CounterStateMachine()).ServeClients(CounterStateMachine.Count);
+var raft = builder.Services.AddRaft(section).AddStateMachine(new CounterStateMachine()).ServeClients();
 #else
 var raft = builder.Services.AddRaft(section);
 #endif

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+#if Aot
 using System.Text.Json.Serialization;
+#endif
 using RxRaft;
 
 namespace Service._1;
@@ -19,13 +21,17 @@ public sealed record Increment(string Name) : ICommand<CounterState, long>
     }
 }
 
+#if Aot
 /// <summary>A native program needs all types here that become JSON: in the state machine, in queries and in endpoints.</summary>
 [JsonSerializable(typeof(CounterState))]
 [JsonSerializable(typeof(Increment))]
 [JsonSerializable(typeof(long))]
 public sealed partial class CounterJson : JsonSerializerContext;
 
-public sealed class CounterStateMachine() : JsonStateMachine<CounterState>(CounterJson.Default.Options)
+public sealed class CounterStateMachine() : RaftStateMachine<CounterState>(CounterJson.Default.Options)
+#else
+public sealed class CounterStateMachine : RaftStateMachine<CounterState>
+#endif
 {
     public static readonly RaftQuery<CounterState, string, long> Count =
         new("count", (state, name) => state.Counts.GetValueOrDefault(name));

@@ -2,12 +2,15 @@ using RxRaft;
 using Service._1;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new CounterStateMachine())
-    .ServeClients(CounterStateMachine.Count);       // other processes can use it, too
+builder.Services.AddRaft(builder.Configuration.GetSection("Raft"))
+    .AddStateMachine(new CounterStateMachine())
+    .ServeClients();                                // other processes can use it, too
 builder.Services.AddHealthChecks().AddRaftReadiness();
+#if Aot
 
 // In a native program, endpoints can send and receive only the types that CounterJson lists.
 builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Add(CounterJson.Default));
+#endif
 
 var app = builder.Build();
 app.UseRaftProblems();                              // answers 503 while the cluster has no quorum
@@ -17,7 +20,7 @@ app.MapPost("/counters/{name}", (string name, IRaftClient<CounterState> counters
     counters.ProposeAsync(new Increment(name), aborted));
 
 app.MapGet("/counters/{name}", (string name, IRaftClient<CounterState> counters, CancellationToken aborted) =>
-    counters.ReadAsync(CounterStateMachine.Count, name, aborted));
+    counters.ReadAsync(CounterStateMachine.Count.For(name), aborted));
 
 if (app.Environment.IsDevelopment())                // in production, give these an authorization policy
 {

@@ -14,6 +14,7 @@ namespace RxRaft.Testing;
 /// an order that the system does not guarantee. To record an observable of events, use
 /// <c>Scan(History&lt;TCommand, TResult&gt;.Empty, (history, clientEvent) => history.Add(clientEvent))</c>.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public sealed class History<TCommand, TResult>
 {
     private readonly Set<int> waitingClients;

@@ -6,6 +6,7 @@ namespace RxRaft.Testing;
 /// <typeparam name="TState">The state of the model. It must be immutable.</typeparam>
 /// <typeparam name="TCommand">The commands that clients send.</typeparam>
 /// <typeparam name="TResult">The results that clients receive. They are compared by value.</typeparam>
+[Experimental("RXRAFT001")]
 public interface ISequentialModel<TState, TCommand, TResult>
 {
     /// <summary>The state before the first command.</summary>
@@ -21,9 +22,9 @@ public interface ISequentialModel<TState, TCommand, TResult>
 
     /// <summary>
     /// Returns the part of the state that a command reads and writes, such as a key. Commands of different parts must be
-    /// independent. Each part is then checked separately, which is much faster. By default none: the command may use the
+    /// independent. Each part is then checked separately, which is much faster. By default null: the command may use the
     /// whole state.
     /// </summary>
     /// <remarks>Linearizability is a local property: Herlihy and Wing, 1990, theorem 1.</remarks>
-    Option<string> GetPartitionKey(TCommand command) => None;
+    string? GetPartitionKey(TCommand command) => null;
 }

@@ -33,5 +33,5 @@ internal sealed class KeyValueModel : ISequentialModel<StringMap, KeyValueComman
     }
 
     /// <summary>Returns the key of a command: commands on different keys are independent.</summary>
-    public Option<string> GetPartitionKey(KeyValueCommand command) => command.Key;
+    public string GetPartitionKey(KeyValueCommand command) => command.Key;
 }

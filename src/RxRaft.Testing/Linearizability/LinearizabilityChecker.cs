@@ -11,6 +11,7 @@ namespace RxRaft.Testing;
 /// Herlihy and Wing, 1990. The search is that of Wing and Gong (1993) with the improvement of Lowe (2017). It runs separately
 /// for each part of the state if the model defines parts.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public static class LinearizabilityChecker
 {
     /// <summary>The default limit of attempts: see <see cref="Check"/>.</summary>
@@ -71,7 +72,7 @@ public static class LinearizabilityChecker
         IReadOnlyList<Operation<TCommand, TResult>> operations, ISequentialModel<TState, TCommand, TResult> model)
     {
         var parts = operations.AsEnumerable().GroupBy(operation => model.GetPartitionKey(operation.Command)).ToList();
-        return parts.Exists(part => part.Key.IsNone) ? [[.. operations]] : parts.Select(part => part.ToArray());
+        return parts.Exists(part => part.Key is null) ? [[.. operations]] : parts.Select(part => part.ToArray());
     }
 
     /// <summary>Merges the orders of all parts into one valid order.</summary>

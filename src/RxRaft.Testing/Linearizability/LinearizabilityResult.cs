@@ -4,6 +4,7 @@ using System.Linq;
 namespace RxRaft.Testing;
 
 /// <summary>The result of a <see cref="LinearizabilityChecker"/>.</summary>
+[Experimental("RXRAFT001")]
 public abstract record LinearizabilityResult<TCommand, TResult>
 {
     private LinearizabilityResult() { }

@@ -8,6 +8,7 @@ namespace RxRaft.Testing;
 /// <param name="Command">The command.</param>
 /// <param name="InvokedAt">The time of the invocation. The operation took effect after it.</param>
 /// <param name="Outcome">The result, if the client received one.</param>
+[Experimental("RXRAFT001")]
 public sealed record Operation<TCommand, TResult>(
     int Number, int Client, TCommand Command, TimeSpan InvokedAt, OperationOutcome<TResult> Outcome)
 {

@@ -1,6 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>The outcome of an operation for its client.</summary>
+[Experimental("RXRAFT001")]
 public abstract record OperationOutcome<TResult>
 {
     private OperationOutcome() { }

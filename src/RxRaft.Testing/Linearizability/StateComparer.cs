@@ -3,7 +3,7 @@ using System.Collections.Generic;
 namespace RxRaft.Testing;
 
 /// <summary>Compares states as nodes do: by the data that their state machine selects.</summary>
-/// <param name="select">The <see cref="IStateMachine{TState, TCommand, TResult}.GetComparedValue"/> of the state machine.</param>
+/// <param name="select">The <see cref="RaftStateMachine{TState}.GetComparedValue"/> of the state machine.</param>
 internal sealed class StateComparer<TState>(Func<TState, object?> select) : IEqualityComparer<TState>
 {
     // Most state machines select the state itself, whose own equality may be enough, and is faster than a digest.

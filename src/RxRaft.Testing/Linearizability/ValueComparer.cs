@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Generic;
 
 namespace RxRaft.Testing;
@@ -13,10 +14,17 @@ internal sealed class ValueComparer<T> : IEqualityComparer<T>
     public static readonly IEqualityComparer<T> Default =
         OwnEquality.ComparesByValue(typeof(T)) ? EqualityComparer<T>.Default : new ValueComparer<T>();
 
+    private static readonly ConcurrentDictionary<Type, bool> Verdicts = [];
+
     private ValueComparer() { }
 
-    public bool Equals(T? first, T? second) =>
-        ValueDifference.AreDeclaredEqual(first, second) || ValueDigest.Compute(first) == ValueDigest.Compute(second);
+    public bool Equals(T? first, T? second) => HasOwnEquality(first) && first!.GetType() == second?.GetType()
+        ? first.Equals(second)
+        : ValueDifference.AreDeclaredEqual(first, second) || ValueDigest.Compute(first) == ValueDigest.Compute(second);
 
-    public int GetHashCode(T value) => ValueDigest.Compute(value).GetHashCode();
+    public int GetHashCode(T value) => HasOwnEquality(value) ? value!.GetHashCode() : ValueDigest.Compute(value).GetHashCode();
+
+    /// <summary>The results of commands are declared as objects, so only a value shows whether the digest is needed.</summary>
+    private static bool HasOwnEquality(T? value) =>
+        typeof(T) == typeof(object) && value is not null && Verdicts.GetOrAdd(value.GetType(), OwnEquality.ComparesByValue);
 }

@@ -40,7 +40,7 @@ internal static class ReplayTranscript
         Input.FinishUpgrade(var request) => $"{self}  {request} requests the end of the upgrade",
         Input.UpgradeTried dryRun =>
             $"{self}  the dry run of the upgrade at {dryRun.Index} {(dryRun.Problem.IsSome ? "fails" : "succeeds")}",
-        Input.PartRequested(var part) => $"{self}  needs {PartLevel.Describe(part)}",
+        Input.StateMachineRequested(var name) => $"{self}  needs {StateMachineLevel.Describe(name)}",
         Input.EndPause(var request, var pause) => $"{self}  {request} requests the end of the pause {pause}",
         Input.TakeSnapshot(var request) => $"{self}  {request} requests a snapshot",
         Input.LeaderWorkChanged(var timeout) => $"{self}  the leader's work {(timeout > TimeSpan.Zero ? "begins" : "has ended")}",

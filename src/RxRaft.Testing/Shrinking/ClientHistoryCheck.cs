@@ -7,9 +7,9 @@ namespace RxRaft.Testing;
 /// <remarks>
 /// A command starts when a node first receives it, and ends when the state machine of that node has applied it. The schedule does
 /// not record what a read request queries. So each request runs all reads of
-/// <see cref="WorkloadDefinition{TState, TCommand, TResult}.FinalCommands"/>, which start and end together.
+/// <see cref="Workload{TState}.FinalCommands"/>, which start and end together.
 /// </remarks>
-internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition) : RunCheck
+internal sealed class ClientHistoryCheck<TState>(Workload<TState> definition) : RunCheck
 {
     internal override Option<SimulationFailure> FindFailure(ScheduleRunner runner)
     {
@@ -25,7 +25,7 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
             }
 
             return builder.Commands.CheckLinearizability(builder.History, definition)
-                is LinearizabilityResult<TCommand, TResult>.NotLinearizable result
+                is LinearizabilityResult<ICommand<TState>, object?>.NotLinearizable result
                     ? new SimulationFailure(SimulationFailure.Linearizability, $"{result}")
                     : None;
         }
@@ -36,36 +36,36 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
     }
 
     /// <summary>The state machine of one node, with the work that it has not completed yet.</summary>
-    private sealed class SimulatedStateMachine(ReplicatedState<TState, TResult> initialState)
+    private sealed class SimulatedStateMachine(ReplicatedState<TState, RaftResult> initialState)
     {
-        public ReplicatedState<TState, TResult> AppliedState { get; set; } = initialState;
+        public ReplicatedState<TState, RaftResult> AppliedState { get; set; } = initialState;
 
         /// <summary>The state after all pending work.</summary>
-        public ReplicatedState<TState, TResult> StateAfterPendingWork { get; set; } = initialState;
+        public ReplicatedState<TState, RaftResult> StateAfterPendingWork { get; set; } = initialState;
 
         public Queue<StateMachineWork> PendingWork { get; } = new();
     }
 
     /// <summary>Either a new state (from entries or a snapshot) with the results of its commands, or read requests.</summary>
     private sealed record StateMachineWork(
-        Option<ReplicatedState<TState, TResult>> NewState, Seq<(RequestId Request, TResult Result)> CommandResults,
+        Option<ReplicatedState<TState, RaftResult>> NewState, Seq<(RequestId Request, RaftResult Result)> CommandResults,
         Seq<RequestId> ReadRequests);
 
     /// <summary>A call of a client that has not returned: a read with its query, or a command without one.</summary>
-    private sealed record PendingCall(int Client, Option<Func<TState, TResult>> Query);
+    private sealed record PendingCall(int Client, Option<Func<TState, object?>> Query);
 
-    private sealed class HistoryBuilder(WorkloadDefinition<TState, TCommand, TResult> definition)
+    private sealed class HistoryBuilder(Workload<TState> definition)
     {
         private readonly Dictionary<NodeId, SimulatedStateMachine> stateMachines = [];
-        private readonly Dictionary<LogPosition, ReplicatedState<TState, TResult>> snapshots = [];
+        private readonly Dictionary<LogPosition, ReplicatedState<TState, RaftResult>> snapshots = [];
         private readonly Dictionary<(NodeId Node, RequestId Request), Seq<PendingCall>> pendingCalls = [];
         private readonly Dictionary<UInt128, Seq<PendingCall>> callsByKey = [];
         private Set<int> answeredClients = [];
         private int clientCount;
 
-        public History<TCommand, TResult> History { get; private set; } = History<TCommand, TResult>.Empty;
+        public History<ICommand<TState>, object?> History { get; private set; } = History<ICommand<TState>, object?>.Empty;
 
-        public AppliedCommandCheck<TState, TCommand, TResult> Commands { get; } = new(definition.StateMachine);
+        public AppliedCommandCheck<TState> Commands { get; } = new(definition.StateMachine);
 
         /// <summary>Records what clients observe of an event. Call this before processing the event's results.</summary>
         public void Process(ScheduleEvent scheduleEvent)
@@ -121,14 +121,14 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
         }
 
         private static void EnqueueWork(
-            SimulatedStateMachine stateMachine, ReplicatedState<TState, TResult> newState, Seq<(RequestId, TResult)> commandResults)
+            SimulatedStateMachine stateMachine, ReplicatedState<TState, RaftResult> newState, Seq<(RequestId, RaftResult)> commandResults)
         {
             stateMachine.StateAfterPendingWork = newState;
             stateMachine.PendingWork.Enqueue(new StateMachineWork(newState, commandResults, []));
         }
 
-        private static Seq<(RequestId, TResult)> GetCommandResult(LogEntry entry, Option<RequestOutcome<TResult>> outcome) =>
-            entry.Payload is Payload.Command command && outcome.Case is RequestOutcome<TResult>.Applied(var result)
+        private static Seq<(RequestId, RaftResult)> GetCommandResult(LogEntry entry, Option<RequestOutcome<RaftResult>> outcome) =>
+            entry.Payload is Payload.Command command && outcome.Case is RequestOutcome<RaftResult>.Applied(var result)
                 ? Seq1((command.Request, result))
                 : [];
 
@@ -137,7 +137,7 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
             var stateMachine = stateMachines[node];
             var work = stateMachine.PendingWork.Dequeue();
             stateMachine.AppliedState = work.NewState.IfNone(stateMachine.AppliedState);
-            foreach (var (request, result) in work.CommandResults) CompleteCalls(node, at, request, _ => result);
+            foreach (var (request, result) in work.CommandResults) CompleteCalls(node, at, request, _ => result.Value);
             CompleteReads(node, at);
         }
 
@@ -151,8 +151,7 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
                         throw new InvariantViolationException("a node serves a command as a read")));
         }
 
-        private void CompleteCalls(
-            NodeId node, TimeSpan at, RequestId request, Func<Option<Func<TState, TResult>>, TResult> getResult)
+        private void CompleteCalls(NodeId node, TimeSpan at, RequestId request, Func<Option<Func<TState, object?>>, object?> getResult)
         {
             if (!pendingCalls.TryGetValue((node, request), out var calls)) return;
 
@@ -182,20 +181,20 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
             var request = (scheduleEvent.Node, command.Request);
             if (command.Key is { } key && callsByKey.TryGetValue(key.Hash, out var first)) pendingCalls.TryAdd(request, first);
             RecordCalls(scheduleEvent, command.Request, Seq1(
-                (definition.StateMachine.CommandSerializer.Deserialize(command.Bytes), Option<Func<TState, TResult>>.None)));
+                (definition.StateMachine.CommandSerializer.Deserialize(command.Bytes), Option<Func<TState, object?>>.None)));
             if (command.Key is not null) callsByKey.TryAdd(command.Key.Value.Hash, pendingCalls[request]);
         }
 
         private void RecordRequests(ScheduleEvent scheduleEvent, Seq<RequestId> requests)
         {
             var reads = toSeq(definition.FinalCommands)
-                .Map(command => (command, definition.QueryFor(command))).Filter(read => read.Item2.IsSome).Strict();
+                .Map(command => (command, Optional(definition.QueryFor(command)))).Filter(read => read.Item2.IsSome).Strict();
             foreach (var request in requests) RecordCalls(scheduleEvent, request, reads);
         }
 
         /// <summary>Records each command or query as the call of a new client. Ignores retries of a known request.</summary>
         private void RecordCalls(
-            ScheduleEvent scheduleEvent, RequestId request, Seq<(TCommand Command, Option<Func<TState, TResult>> Query)> operations)
+            ScheduleEvent scheduleEvent, RequestId request, Seq<(ICommand<TState> Command, Option<Func<TState, object?>> Query)> operations)
         {
             if (pendingCalls.ContainsKey((scheduleEvent.Node, request))) return;
 

@@ -20,10 +20,9 @@ internal abstract class RunCheck
     /// </summary>
     /// <param name="definition">
     /// The state machine and its expected behaviour. A schedule does not record what a read request queries. So each request counts
-    /// as a read of everything that <see cref="WorkloadDefinition{TState, TCommand, TResult}.FinalCommands"/> reads.
+    /// as a read of everything that <see cref="Workload{TState}.FinalCommands"/> reads.
     /// </param>
-    public static RunCheck ForLinearizability<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition) =>
-        new ClientHistoryCheck<TState, TCommand, TResult>(definition);
+    public static RunCheck ForLinearizability<TState>(Workload<TState> definition) => new ClientHistoryCheck<TState>(definition);
 
     /// <summary>Returns the failure of a completed schedule, if any. The check can continue the run.</summary>
     internal abstract Option<SimulationFailure> FindFailure(ScheduleRunner runner);

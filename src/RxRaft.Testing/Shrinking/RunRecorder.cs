@@ -129,7 +129,7 @@ internal sealed class RunRecorder
             Input.Persisted => MarkNodeAsNotified(nodes[id].LastWriteNumber),
             Input.DigestComputed(var digest) => Add(new ScheduleEvent.DigestCompletion(NextEventNumber, at, id, digest)),
             Input.StateMachineMeasured or Input.ObserverFailed or Input.ConnectionRefused or Input.ForeignPeerFound
-                or Input.LeaderWorkChanged or Input.UpgradeTried or Input.PartRequested or Input.ReplayDigestComputed
+                or Input.LeaderWorkChanged or Input.UpgradeTried or Input.StateMachineRequested or Input.ReplayDigestComputed
                 or Input.StorageMeasured or Input.ProbeStorage or Input.DamageChanged or Input.ReachabilityChanged or Input.LinkBusy
                 or Input.ResultsDropped or Input.WallClockChanged or Input.TimersDue or Input.AlarmChanged =>
                 Add(new ScheduleEvent.RuntimeReport(NextEventNumber, at, id, input)),

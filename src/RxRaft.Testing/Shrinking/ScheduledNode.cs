@@ -102,7 +102,7 @@ internal sealed class ScheduledNode(
             id, start.ListedMembers, start.Protocol, PersistentState,
             NodeDeployment.FindPredictedStartId(PersistentState) ?? start.Info.StartId,
             maxLibraryLevel: Math.Max(start.Info.LibraryLevel, PersistentState.Log.Configuration.Metadata.LibraryLevel),
-            parts: start.Info.Parts);
+            stateMachines: start.Info.StateMachines);
         boot = WallClocks.OnStart(boot, start.WallClockStart);
         var sources = new InputSources(
             Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());

@@ -18,7 +18,9 @@ public readonly record struct NetworkTraffic
     /// <summary>Returns the traffic between two moments.</summary>
     public static NetworkTraffic operator -(NetworkTraffic later, NetworkTraffic earlier) => new()
     {
-        RpcCount = later.RpcCount - earlier.RpcCount, ByteCount = later.ByteCount - earlier.ByteCount,
-        MessageCount = later.MessageCount - earlier.MessageCount, LostMessageCount = later.LostMessageCount - earlier.LostMessageCount,
+        RpcCount = later.RpcCount - earlier.RpcCount,
+        ByteCount = later.ByteCount - earlier.ByteCount,
+        MessageCount = later.MessageCount - earlier.MessageCount,
+        LostMessageCount = later.LostMessageCount - earlier.LostMessageCount,
     };
 }

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 
 namespace RxRaft.Testing;
@@ -10,13 +11,17 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
 
     public ProtocolOptions Protocol { get; set; } = options.CustomizeProtocol(id, options.Protocol);
 
-    /// <summary>Starts the node with its version of the state machine.</summary>
-    public Func<RaftNodeOptions, RaftNode> StartNode { get; set; } = options.StartNode;
+    /// <summary>The versions of the state machines that the node runs.</summary>
+    public IReadOnlyList<RaftStateMachine> StateMachines { get; private set; } = options.StateMachines;
 
     public int MaxLibraryLevel { get; set; } = ClusterMetadata.MaxLibraryLevel;
 
     /// <summary>How often the node's storage has been replaced.</summary>
     public ulong StorageReplacements { get; set; }
+
+    /// <summary>Adds a state machine, or replaces the one with its name.</summary>
+    public void Install(RaftStateMachine stateMachine) => StateMachines =
+        [.. StateMachines.Where(other => other.Name != stateMachine.Name), stateMachine];
 
     /// <summary>Returns the random number of the next start. It repeats only after a start that has left no trace.</summary>
     public ulong GetStartId(PersistentState recovered) => FindPredictedStartId(recovered)
@@ -49,7 +54,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
         var (startId, timeouts) = (GetStartId(PersistentState.Empty), Timeouts.From(Protocol));
         return new(ClusterIdentity.None, new(startId), StartCount: 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts)
         {
-            Parts = options.Parts,
+            StateMachines = [.. options.StateMachines.Select(machine => machine.Support)],
             HoldUpgrades = Protocol.HoldUpgrades,
             ServesLeaseReads = Protocol.UseLeaseReads,
             LeaderPriority = Protocol.LeaderPriority,

@@ -101,14 +101,12 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public RaftNode this[NodeId node] =>
         nodesById[node].Node ?? throw new InvalidOperationException($"{node} is not running");
 
-    /// <summary>Gets a running node with its state machine.</summary>
-    /// <exception cref="InvalidOperationException">The node is not running.</exception>
-    /// <exception cref="InvalidCastException">The cluster has no state machine, or one of other types.</exception>
-    public RaftNode<TState, TCommand, TResult> GetNode<TState, TCommand, TResult>(NodeId node) =>
-        (RaftNode<TState, TCommand, TResult>)this[node];
+    /// <summary>Returns the client of a state machine at a running node. It ends when that node stops.</summary>
+    /// <exception cref="InvalidOperationException">The node is not running, or has no state machine with this state.</exception>
+    public IRaftClient<TState> GetClient<TState>(NodeId node) => this[node].GetClient<TState>();
 
-    /// <inheritdoc cref="GetNode{TState, TCommand, TResult}"/>
-    public RaftNode<TState> GetNode<TState>(NodeId node) => (RaftNode<TState>)this[node];
+    /// <inheritdoc cref="GetClient" path="/exception"/>
+    internal StateMachineNode<TState> GetStateMachine<TState>(NodeId node) => this[node].Machines.Get<TState>();
 
     /// <summary>Returns whether a node runs at the moment.</summary>
     public bool IsRunning(NodeId node) => nodesById[node].IsRunning;
@@ -145,8 +143,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         nodesById[node].Deployment.Protocol = timeouts.ApplyTo(nodesById[node].Deployment.Protocol);
 
     /// <summary>Sets another version of the state machine for the next starts of a node. Its types may differ.</summary>
-    public void SetStateMachine<TState, TCommand, TResult>(NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine) =>
-        nodesById[node].Deployment.StartNode = nodeOptions => RaftNode.Run(nodeOptions, stateMachine);
+    public void SetStateMachine(NodeId node, RaftStateMachine stateMachine) => nodesById[node].Deployment.Install(stateMachine);
 
     /// <summary>Sets <see cref="ProtocolOptions.HoldUpgrades"/> for the next starts of a node.</summary>
     public void SetHoldUpgrades(NodeId node, bool holds) =>

@@ -64,26 +64,15 @@ public sealed record SimulatedClusterOptions
     /// <summary>Changes the options of a node at each start, for tests of the runtime.</summary>
     internal Func<RaftNodeOptions, RaftNodeOptions> CustomizeNode { get; init; } = options => options;
 
-    /// <summary>Starts a node. By default without a state machine.</summary>
-    internal Func<RaftNodeOptions, RaftNode> StartNode { get; init; } = RaftNode.Run;
+    internal IReadOnlyList<RaftStateMachine> StateMachines { get; init; } = [];
 
-    /// <summary>Creates the applications that start the nodes instead of <see cref="StartNode"/>. By default there are none.</summary>
+    /// <summary>Creates the applications that start the nodes, with their own state machines. By default there are none.</summary>
     internal Func<SimulatedCluster, INodeHosts>? CreateHosts { get; init; }
 
-    /// <summary>What the nodes expect of a peer that has not started yet.</summary>
-    internal IReadOnlyList<PartSupport> Parts { get; init; } = [];
-
-    /// <summary>Returns these options with a replicated state machine on every node.</summary>
-    /// <remarks>
-    /// <c>GetNode</c> returns the nodes with their state machine. See also
-    /// <see cref="StateMachineCluster{TState, TCommand, TResult}"/>.
-    /// </remarks>
-    public SimulatedClusterOptions WithStateMachine<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) =>
-        this with
-        {
-            StartNode = options => RaftNode.Run(options, stateMachine),
-            Parts = [new RaftPart<TState, TCommand, TResult>(stateMachine).Support],
-        };
+    /// <summary>Returns these options with one more state machine on every node. <c>GetClient</c> of the cluster reaches it.</summary>
+    /// <exception cref="ArgumentException">It is null, its name is invalid, or another has the same name or type of state.</exception>
+    public SimulatedClusterOptions WithStateMachine(RaftStateMachine stateMachine) =>
+        this with { StateMachines = DefinitionCheck.ToCheckedList([.. StateMachines, stateMachine]) };
 
     /// <summary>Creates the options of a cluster with the voters S1 to Sn.</summary>
     /// <param name="nodes">The number of voters.</param>

@@ -123,7 +123,7 @@ internal sealed class SimulatedNode
             return;
         }
 
-        StartNode(Deployment.StartNode, new()
+        StartNode(nodeOptions => RaftNode.Run(nodeOptions, Deployment.StateMachines), new()
         {
             Id                   = id,
             InitialConfiguration = Deployment.ListedMembers,

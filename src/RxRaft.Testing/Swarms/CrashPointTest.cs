@@ -9,12 +9,12 @@ namespace RxRaft.Testing;
 /// Tests one run of a cluster with a crash at every possible point: between any two effects of every step, and in every
 /// write. The run has elections, replication, snapshots, membership changes and a leadership transfer.
 /// </summary>
-/// <param name="definition">The state machine and the commands of its clients.</param>
+/// <param name="workload">The state machine and the commands of its clients.</param>
 /// <remarks>
 /// <see cref="FindCrashPoints"/> lists the points. <see cref="Run"/> repeats the run up to one of them, crashes the node there
 /// and restarts it. All safety properties must hold, no acknowledged command may be lost, and the cluster must recover.
 /// </remarks>
-public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition)
+public sealed class CrashPointTest<TState>(Workload<TState> workload)
 {
     private static readonly TimeSpan RestartDelay = TimeSpan.FromMilliseconds(30);
     private static readonly TimeSpan DurationAfterCrash = TimeSpan.FromMilliseconds(250);
@@ -23,7 +23,8 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     /// <summary>Slower than the network, so that nodes receive messages about entries that others have not written yet.</summary>
     private static readonly StorageFaults SlowStorage = new()
     {
-        MinLatency = TimeSpan.FromMilliseconds(0.5), MaxLatency = TimeSpan.FromMilliseconds(6),
+        MinLatency = TimeSpan.FromMilliseconds(0.5),
+        MaxLatency = TimeSpan.FromMilliseconds(6),
     };
 
     /// <summary>
@@ -49,7 +50,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     /// </exception>
     public IReadOnlyList<CrashPoint> FindCrashPoints(ulong seed)
     {
-        var commands = new AppliedCommandCheck<TState, TCommand, TResult>(definition.StateMachine);
+        var commands = new AppliedCommandCheck<TState>(workload.StateMachine);
         using var cluster = CreateCluster(commands, seed);
         var points = Seq<CrashPoint>();
         using var subscription = cluster.Cluster.StartingEffects.Subscribe(starting =>
@@ -73,7 +74,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     /// <param name="onCreated">Receives the cluster before it starts, for example to subscribe to its events.</param>
     public SimulationResult Run(ulong seed, CrashPoint point, Action<SimulatedCluster>? onCreated = null)
     {
-        var commands = new AppliedCommandCheck<TState, TCommand, TResult>(definition.StateMachine);
+        var commands = new AppliedCommandCheck<TState>(workload.StateMachine);
         using var cluster = CreateCluster(commands, seed);
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var crash      = Option<SimulationEvent.Crashed>.None;
@@ -94,17 +95,16 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     }
 
     private Option<SimulationFailure> RunWorkload(
-        StateMachineCluster<TState, TCommand, TResult> cluster, AppliedCommandCheck<TState, TCommand, TResult> commands, ulong seed,
-        Func<SimulatedCluster, bool> isOver)
+        StateMachineCluster<TState> cluster, AppliedCommandCheck<TState> commands, ulong seed, Func<SimulatedCluster, bool> isOver)
     {
         try
         {
             var leaseCheck = new LeaseCheck(cluster.Cluster);
-            var workload = StartWorkload(cluster, commands, new SeededRandom(seed).Fork());
+            var clients = StartWorkload(cluster, commands, new SeededRandom(seed).Fork());
             cluster.Cluster.TryRunUntil(isOver, Duration);
             cluster.Cluster.Start();
-            FinalChecks.RequireRecovery(RecoveryTimeout, cluster, workload);
-            return FinalChecks.CheckClientHistory(workload) | workload.Failure | leaseCheck.Failure;
+            FinalChecks.RequireRecovery(RecoveryTimeout, cluster, clients);
+            return FinalChecks.CheckClientHistory(clients) | clients.Failure | leaseCheck.Failure;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -112,11 +112,11 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
         }
     }
 
-    private StateMachineCluster<TState, TCommand, TResult> CreateCluster(IStateMachine<TState, TCommand, TResult> stateMachine, ulong seed)
+    private StateMachineCluster<TState> CreateCluster(RaftStateMachine<TState> stateMachine, ulong seed)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed) with
         {
-            CheckDeterminism = definition.CheckDeterminism && DeterminismChecks.IsNeeded(definition.StateMachine),
+            CheckDeterminism = workload.CheckDeterminism && DeterminismChecks.IsNeeded(workload.StateMachine),
             NewMembers = [new NodeId(4)],
             Storage = SlowStorage,
             Step = AlgorithmFactory(),
@@ -126,19 +126,18 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
                 Limits = new Limits { SnapshotChunkBytes = 60, MaxInflightChunks = 2 },
             },
         };
-        return new(options, stateMachine, new HistoricalScheduler(), definition.NodeStateComparer);
+        return new(options, stateMachine, new HistoricalScheduler(), workload.NodeStateComparer);
     }
 
-    private Workload<TState, TCommand, TResult> StartWorkload(
-        StateMachineCluster<TState, TCommand, TResult> stateMachineCluster, AppliedCommandCheck<TState, TCommand, TResult> commands,
-        SeededRandom random)
+    private WorkloadClients<TState> StartWorkload(
+        StateMachineCluster<TState> stateMachineCluster, AppliedCommandCheck<TState> commands, SeededRandom random)
     {
         var cluster = stateMachineCluster.Cluster;
         ScheduleRequest(TimeSpan.FromMilliseconds(500), (leader, _) => leader.Operators.TryAddMember(new NodeId(4)));
         ScheduleRequest(TimeSpan.FromMilliseconds(800), (leader, others) => leader.Operators.TryTransferLeadership(others.First()));
         ScheduleRequest(TimeSpan.FromMilliseconds(1_000), (leader, others) => leader.Operators.TryRemoveMember(others.Last()));
         cluster.Start();
-        return new Workload<TState, TCommand, TResult>(stateMachineCluster, definition, random)
+        return new WorkloadClients<TState>(stateMachineCluster, workload, random)
         {
             CommandCheck = commands,
             RequestTimeout = TimeSpan.FromMilliseconds(300),

@@ -10,18 +10,17 @@ namespace RxRaft.Testing;
 /// A subscriber leaves its node at any moment, also between two commands that were applied together, and stays away for a while. Sometimes
 /// it returns without a position, or with one that imitates a position from before a restore of the cluster.
 /// </remarks>
-internal sealed class FeedCheck<TState, TCommand, TResult>
+internal sealed class FeedCheck<TState>
 {
     public const string Property = "Feed";
 
-    private readonly StateMachineCluster<TState, TCommand, TResult> nodes;
-    private readonly AppliedCommandCheck<TState, TCommand, TResult> log;
+    private readonly StateMachineCluster<TState> nodes;
+    private readonly AppliedCommandCheck<TState> log;
     private readonly SeededRandom random;
     private readonly Dictionary<NodeId, LogIndex> restoredSnapshots = [];
     private readonly List<Subscriber> subscribers = [];
 
-    public FeedCheck(
-        StateMachineCluster<TState, TCommand, TResult> nodes, AppliedCommandCheck<TState, TCommand, TResult> log, SeededRandom random)
+    public FeedCheck(StateMachineCluster<TState> nodes, AppliedCommandCheck<TState> log, SeededRandom random)
     {
         (this.nodes, this.log, this.random) = (nodes, log, random);
         Cluster.StartingEffects.Subscribe(started =>
@@ -55,7 +54,7 @@ internal sealed class FeedCheck<TState, TCommand, TResult>
             if (log.Applied.ContainsKey(index)) yield return index;
     }
 
-    private sealed class Subscriber(FeedCheck<TState, TCommand, TResult> check)
+    private sealed class Subscriber(FeedCheck<TState> check)
     {
         private FeedPosition? position;
         private IDisposable subscription = Disposable.Empty;
@@ -89,7 +88,7 @@ internal sealed class FeedCheck<TState, TCommand, TResult>
             if (!isSettling) ChangePositionSometimes();
             windowSize = check.Cluster.GetState(node).Options.Limits.MaxFeedCommands;
             appliedAtSubscription = check.nodes.HighestApplied;
-            subscription = check.nodes[node].ObserveChanges(position)
+            subscription = check.nodes[node].Client.ObserveFeed(position)
                 .Take(isSettling || Random.NextBool(0.7) ? int.MaxValue : 1 + Random.NextInt(8))
                 .Subscribe(OnItem, error => Fail($"failed with {error}"));
         }
@@ -112,23 +111,23 @@ internal sealed class FeedCheck<TState, TCommand, TResult>
             }
         }
 
-        private void OnItem(FeedItem<TState, TCommand, TResult> item)
+        private void OnItem(FeedItem<TState> item)
         {
             if (FindProblem(item) is { } problem) Fail($"sent {item} after {position?.ToString() ?? "no position"}: {problem}");
             position = item.Position;
             isFromOtherHistory = false;
-            IsCaughtUp |= item is FeedItem<TState, TCommand, TResult>.CaughtUp;
+            IsCaughtUp |= item is FeedItem<TState>.CaughtUp;
         }
 
-        private string? FindProblem(FeedItem<TState, TCommand, TResult> item)
+        private string? FindProblem(FeedItem<TState> item)
         {
-            if (item is FeedItem<TState, TCommand, TResult>.Reset reset)
+            if (item is FeedItem<TState>.Reset reset)
                 return check.nodes.WasApplied(reset.Position.Index, reset.State) ? FindProblem(reset) : "that is not the state there";
             if (position is not { Index: var previous } || isFromOtherHistory) return "it must be a reset";
 
             var index = item.Position.Index;
             var passed = check.FindApplied(previous, index).ToList();
-            if (item is FeedItem<TState, TCommand, TResult>.Applied applied)
+            if (item is FeedItem<TState>.Applied applied)
                 return passed is not [var only] || only != index ? $"the applied commands up to there are [{string.Join(", ", passed)}]"
                     : check.log.WasApplied(index, applied.Command, applied.Result) ? null
                     : "another command was applied there, or it had another result";
@@ -138,7 +137,7 @@ internal sealed class FeedCheck<TState, TCommand, TResult>
                 : null;
         }
 
-        private string? FindProblem(FeedItem<TState, TCommand, TResult>.Reset reset)
+        private string? FindProblem(FeedItem<TState>.Reset reset)
         {
             if (position is not { Index: var previous }) return reset.Cause is ResetCause.Start ? null : "it has the wrong cause";
             if (isFromOtherHistory) return reset.Cause is ResetCause.OtherHistory or ResetCause.TooOld ? null : "it has the wrong cause";

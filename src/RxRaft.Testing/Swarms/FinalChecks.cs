@@ -8,8 +8,7 @@ internal static class FinalChecks
     /// Stops the clients and sends the final commands.
     /// </summary>
     /// <exception cref="LivenessException">One of these takes longer than the limit.</exception>
-    public static void RequireRecovery<TState, TCommand, TResult>(
-        TimeSpan limit, StateMachineCluster<TState, TCommand, TResult> cluster, Workload<TState, TCommand, TResult> workload)
+    public static void RequireRecovery<TState>(TimeSpan limit, StateMachineCluster<TState> cluster, WorkloadClients<TState> workload)
     {
         var previousAnswerCount = workload.AnswerCount;
         cluster.ExpectWithin(current => current.Leader is not null, limit, "leader after the last fault");
@@ -22,10 +21,10 @@ internal static class FinalChecks
     }
 
     /// <summary>Returns a failure if the results of the clients are not linearizable, or if that could not be decided.</summary>
-    public static Option<SimulationFailure> CheckClientHistory<TState, TCommand, TResult>(Workload<TState, TCommand, TResult> workload)
+    public static Option<SimulationFailure> CheckClientHistory<TState>(WorkloadClients<TState> workload)
     {
         var result = workload.CheckLinearizability();
-        return result is LinearizabilityResult<TCommand, TResult>.Linearizable
+        return result is LinearizabilityResult<ICommand<TState>, object?>.Linearizable
             ? None
             : new SimulationFailure(SimulationFailure.Linearizability, $"{result}");
     }

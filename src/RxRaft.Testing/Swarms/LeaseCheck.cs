@@ -4,7 +4,7 @@ using System.Reactive.Subjects;
 
 namespace RxRaft.Testing;
 
-/// <summary>Checks what users see of the lease: <see cref="RaftNode.Lease"/> and <see cref="RaftNode.WhileLeader"/> of all nodes.</summary>
+/// <summary>Checks what users see of leases: <see cref="IRaftNode.Lease"/> and <see cref="IRaftNode.WhileLeader"/> of all nodes.</summary>
 /// <remarks>§6.4.1. It draws no random numbers and gives the nodes no inputs, so a seed runs as it would without it.</remarks>
 internal sealed class LeaseCheck
 {

@@ -19,7 +19,7 @@ public sealed record SimulationResult
     /// <summary>The failure; none if the run passed.</summary>
     public SimulationFailure? Failure { get; init; }
 
-    /// <summary>The crash point of a <see cref="CrashPointTest{TState, TCommand, TResult}"/>; none for other tests.</summary>
+    /// <summary>The crash point of a <see cref="CrashPointTest{TState}"/>; none for other tests.</summary>
     public CrashPoint? InjectedCrash { get; init; }
 
     /// <summary>

@@ -88,12 +88,12 @@ internal static class ChangeCommands
             });
 
     public static Command CreateFinishUpgrade() =>
-        new Command("finish-upgrade", "Activate the held feature levels and parts. The previous release cannot run after that.")
+        new Command("finish-upgrade", "Activate the held feature levels and state machines. The previous release cannot run after that.")
             .WithChange(async (_, client, output, cancellationToken) =>
             {
                 var change = client.ChangeAsync(HttpMethod.Put, "upgrade", body: null, cancellationToken);
                 var status = await ShowWaitAsync(change, "Upgrading", output);
-                output.Print(status, ["All levels and parts of this release are active.", .. StatusText.Format(status)]);
+                output.Print(status, ["All levels and state machines of this release are active.", .. StatusText.Format(status)]);
             });
 
     public static Command CreateStartOutbox() =>

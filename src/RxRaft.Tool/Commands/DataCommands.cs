@@ -7,32 +7,33 @@ namespace RxRaft.Tool;
 /// <summary>The commands that show the data of a running cluster, and end its leases.</summary>
 internal static class DataCommands
 {
-    public static Command CreateParts()
+    public static Command CreateTables()
     {
-        var name = CreateOptional("part", "Show only this part, such as locks, workers or settings.");
-        return new Command("parts", "Show holders of locks, workers with their partitions, and other parts.") { name }
+        var name = CreateOptional("state-machine", "Show only this state machine, such as locks, workers or settings.");
+        return new Command("tables", "Show holders of locks, workers with their partitions, and other tables.") { name }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();
-                var all = await client.ReadAsync<Table[]>("parts", cancellationToken);
-                var tables = Array.FindAll(all, table => table.Part == (input.GetValue(name) ?? table.Part));
+                var all = await client.ReadAsync<Table[]>("tables", cancellationToken);
+                var tables = Array.FindAll(all, table => table.StateMachine == (input.GetValue(name) ?? table.StateMachine));
                 if (tables is [] && input.GetValue(name) is { } missing)
-                    throw new ToolException(ExitCode.Refused, $"No part '{missing}' has anything to show: rxraft status lists the parts");
+                    throw new ToolException(ExitCode.Refused, $"There are no tables for '{missing}': rxraft status lists the names");
 
-                output.Print(tables, tables is [] ? ["No part has anything to show."] : tables.SelectMany(Format).Skip(1));
+                output.Print(tables, tables is [] ? ["No state machine has anything to show."] : tables.SelectMany(Format).Skip(1));
                 return ExitCode.Success;
             });
     }
 
     public static Command CreateRevoke()
     {
-        var part = new Argument<string>("part") { Description = "Such as locks or workers." };
-        var lease = new Argument<string>("lease") { Description = "From the column LEASE of rxraft parts." };
-        return new Command("revoke", "Revoke one lock, or the lease of a process. One with a singleton service may exit.") { part, lease }
+        var machine = new Argument<string>("state-machine") { Description = "Such as locks or workers." };
+        var lease = new Argument<string>("lease") { Description = "From the column LEASE of rxraft tables." };
+        const string Description = "Revoke one lock, or the lease of a process. One with a singleton service may exit.";
+        return new Command("revoke", Description) { machine, lease }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();
-                var request = new { Part = input.GetValue(part), Lease = input.GetValue(lease) };
+                var request = new { StateMachine = input.GetValue(machine), Lease = input.GetValue(lease) };
                 await client.ChangeAsync(HttpMethod.Put, "revocation", request, cancellationToken);
                 output.Print(request, $"Revoked {request.Lease}. The next holder starts when the old one has released it, or it expires.");
                 return ExitCode.Success;
@@ -41,12 +42,12 @@ internal static class DataCommands
 
     public static Command CreateState()
     {
-        var part = new Option<string>("--part") { HelpName = "name", Description = "Print the state of this part instead." };
-        return new Command("state", "Print the current state of the state machine: as JSON if it is JSON, otherwise in Base64.") { part }
+        var machine = new Option<string>("--state-machine") { HelpName = "name", Description = "Which one; by default main." };
+        return new Command("state", "Print the current state of a state machine: as JSON if it is JSON, otherwise in Base64.") { machine }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();
-                var path = $"state?part={Uri.EscapeDataString(input.GetValue(part) ?? "")}";
+                var path = $"state?stateMachine={Uri.EscapeDataString(input.GetValue(machine) ?? "")}";
                 PrintState(await client.ReadBytesAsync(path, cancellationToken), output);
                 return ExitCode.Success;
             });
@@ -71,10 +72,13 @@ internal static class DataCommands
 
     private static IEnumerable<string> Format(Table table)
     {
-        var title = $"{table.Part}: {table.Title}" + (table.HasMore ? $" (the first {table.Rows.Length}; rxraft state has all)" : "");
+        var title = $"{table.StateMachine}: {table.Title}"
+            + (table.HasMore ? $" (the first {table.Rows.Length}; rxraft state has all)" : "");
         string[] headings = [.. table.Columns.Select(column => column.ToUpperInvariant())];
-        return table.Rows is [] ? ["", $"{table.Part}: no {table.Title}"] : ["", title, .. Output.FormatTable([headings, .. table.Rows])];
+        return table.Rows is []
+            ? ["", $"{table.StateMachine}: no {table.Title}"]
+            : ["", title, .. Output.FormatTable([headings, .. table.Rows])];
     }
 
-    private sealed record Table(string Part, string Title, string[] Columns, string[][] Rows, bool HasMore);
+    private sealed record Table(string StateMachine, string Title, string[] Columns, string[][] Rows, bool HasMore);
 }

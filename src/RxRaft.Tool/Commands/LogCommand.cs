@@ -55,11 +55,13 @@ internal static class LogCommand
 
     private static (string Kind, string Content) Describe(LogEntry entry) => entry.Payload switch
     {
-        Payload.Command { Request.Session.PartNumber: > 0 and var part } command => ($"part {part}", FormatCommand(command.Bytes.Span)),
+        Payload.Command { Request.Session.MachineNumber: > 0 and var number } command =>
+            ($"machine {number}", FormatCommand(command.Bytes.Span)),
         Payload.Command command => ("command", FormatCommand(command.Bytes.Span)),
         Payload.Configure(var members) when members.Metadata.RestoreIndex == entry.Index => ("restore", $"{members}"),
         Payload.Configure(var members) => ("configuration", $"{members}, feature level {members.Metadata.FeatureLevel}"
-            + string.Concat(members.Metadata.Parts.Select((part, i) => $", part {i + 1} is {part.Name} at level {part.FeatureLevel}"))),
+            + string.Concat(members.Metadata.StateMachines.Select(
+                (machine, i) => $", machine {i + 1} is {machine.Name} at level {machine.FeatureLevel}"))),
         Payload.Noop => ("noop", ""),
         Payload.OpenSession open => ("open-session", open.IsOrdered ? "ordered" : ""),
         Payload.ClaimStream claim => (claim.Forgets ? "forget-stream" : "claim-stream", $"session {claim.Session}"),

@@ -17,7 +17,7 @@ internal static class MetadataEncoding
         LibraryLevel       = info.LibraryLevel,
         ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
         Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
-        Parts              = info.Parts.Equals(NodeInfo.DefaultParts) ? null : ToProto(info.Parts),
+        StateMachines      = info.StateMachines.Equals(NodeInfo.DefaultMachines) ? null : ToProto(info.StateMachines),
         UpgradeDryRun      = (uint)info.UpgradeDryRun,
         HoldUpgrades       = info.HoldUpgrades,
         Address            = info.Address ?? "",
@@ -31,26 +31,26 @@ internal static class MetadataEncoding
             new(proto.ClusterIdentity), new(proto.Disk), proto.StartCount, proto.StartId, ReadLevel(proto.LibraryLevel),
             FromProto(proto.ConfiguredTimeouts), FromProto(proto.Timeouts ?? proto.ConfiguredTimeouts))
         {
-            Parts             = proto.Parts is null ? NodeInfo.DefaultParts : FromProto(proto.Parts),
-            UpgradeDryRun     = (UpgradeDryRunResult)Math.Min(proto.UpgradeDryRun, (uint)UpgradeDryRunResult.Failed),
-            HoldUpgrades = proto.HoldUpgrades,
-            ServesLeaseReads  = proto.ServesLeaseReads,
-            LeaderPriority    = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
-            Address           = proto.Address is "" ? null : proto.Address,
+            StateMachines    = proto.StateMachines is null ? NodeInfo.DefaultMachines : FromProto(proto.StateMachines),
+            UpgradeDryRun    = (UpgradeDryRunResult)Math.Min(proto.UpgradeDryRun, (uint)UpgradeDryRunResult.Failed),
+            HoldUpgrades     = proto.HoldUpgrades,
+            ServesLeaseReads = proto.ServesLeaseReads,
+            LeaderPriority   = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
+            Address          = proto.Address is "" ? null : proto.Address,
         };
 
     public static Proto.ClusterMetadata ToProto(ClusterMetadata metadata)
     {
         var proto = new Proto.ClusterMetadata
         {
-            LibraryLevel = metadata.LibraryLevel,
-            Identity     = metadata.Identity.Value,
-            Timeouts     = ToProto(metadata.Timeouts),
-            Parts        = { ToProto(metadata.Parts) },
-            Pauses       = (uint)metadata.Pauses,
-            RestoreIndex = metadata.RestoreIndex.Value,
-            RestoreTerm  = metadata.RestoreTerm.Value,
-            IsClone      = metadata.IsClone,
+            LibraryLevel  = metadata.LibraryLevel,
+            Identity      = metadata.Identity.Value,
+            Timeouts      = ToProto(metadata.Timeouts),
+            StateMachines = { ToProto(metadata.StateMachines) },
+            Pauses        = (uint)metadata.Pauses,
+            RestoreIndex  = metadata.RestoreIndex.Value,
+            RestoreTerm   = metadata.RestoreTerm.Value,
+            IsClone       = metadata.IsClone,
         };
         if (metadata.FeatureLevel != 1) proto.FeatureLevel = metadata.FeatureLevel;
         foreach (var (node, disk) in metadata.Disks) proto.Disks.Add(node.Value, disk.Value);
@@ -68,13 +68,13 @@ internal static class MetadataEncoding
             NodeMap.From(proto.Disks.Select(disk => (new NodeId(disk.Key), new DiskId(disk.Value)))),
             ConfigurationEncoding.ReadSet(proto.Removed))
         {
-            FeatureLevel = proto.HasFeatureLevel ? Math.Max(0, proto.FeatureLevel) : 1,
-            Parts        = FromProto(proto.Parts),
-            Pauses       = (ClusterPauses)(proto.Pauses & int.MaxValue),
-            RestoreIndex = new(proto.RestoreIndex),
-            RestoreTerm  = new(proto.RestoreTerm),
-            IsClone      = proto.IsClone,
-            Addresses    = NodeMap.From(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
+            FeatureLevel   = proto.HasFeatureLevel ? Math.Max(0, proto.FeatureLevel) : 1,
+            StateMachines  = FromProto(proto.StateMachines),
+            Pauses         = (ClusterPauses)(proto.Pauses & int.MaxValue),
+            RestoreIndex   = new(proto.RestoreIndex),
+            RestoreTerm    = new(proto.RestoreTerm),
+            IsClone        = proto.IsClone,
+            Addresses      = NodeMap.From(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
             AddressChanges = NodeMap.From(proto.AddressChanges.Select(change =>
                 (new NodeId(change.Key), new AddressChange(change.Value.Previous, change.Value.Announced)))),
         };
@@ -103,54 +103,55 @@ internal static class MetadataEncoding
         ReplayDigest  = proto.ReplayDigest is { } digest ? FromProto(digest) : null,
     };
 
-    public static Proto.PartList ToProto(IReadOnlyList<PartSupport> parts) => new() { Items = { parts.Select(ToProto) } };
+    public static Proto.StateMachineList ToProto(IReadOnlyList<StateMachineSupport> machines) =>
+        new() { Items = { machines.Select(ToProto) } };
 
-    public static IReadOnlyList<PartSupport> FromProto(Proto.PartList parts)
+    public static IReadOnlyList<StateMachineSupport> FromProto(Proto.StateMachineList machines)
     {
-        var names = parts.Items.Select(part => part.Name).ToList();
-        names.Remove(PartLevel.Main);
+        var names = machines.Items.Select(machine => machine.Name).ToList();
+        names.Remove(StateMachineLevel.Main);
         RequireValidNames(names);
-        return parts.Items.Select(FromProto).ToValueList();
+        return machines.Items.Select(FromProto).ToValueList();
     }
 
-    private static Proto.PartSupport ToProto(PartSupport part) => new()
+    private static Proto.StateMachineSupport ToProto(StateMachineSupport machine) => new()
     {
-        Name            = part.Name,
-        MinFeatureLevel = part.MinFeatureLevel,
-        MaxFeatureLevel = part.MaxFeatureLevel,
-        IsRequested     = part.IsRequested,
+        Name            = machine.Name,
+        MinFeatureLevel = machine.MinFeatureLevel,
+        MaxFeatureLevel = machine.MaxFeatureLevel,
+        IsRequested     = machine.IsRequested,
     };
 
-    private static PartSupport FromProto(Proto.PartSupport part) =>
-        new(part.Name, Math.Max(1, part.MinFeatureLevel), Math.Max(1, part.MaxFeatureLevel)) { IsRequested = part.IsRequested };
+    private static StateMachineSupport FromProto(Proto.StateMachineSupport machine) =>
+        new(machine.Name, Math.Max(1, machine.MinFeatureLevel), Math.Max(1, machine.MaxFeatureLevel)) { IsRequested = machine.IsRequested };
 
     private static Proto.ReplayDigest ToProto(ReplayDigest digest)
     {
         var proto = new Proto.ReplayDigest { Term = digest.LastApplied.Term.Value, Index = digest.LastApplied.Index.Value };
-        foreach (var part in digest.Parts)
-            proto.Parts.Add(new Proto.PartDigest { Part = part.Part, Schema = part.Schema, Value = part.Value, Data = part.Data });
+        foreach (var (name, schema, value, data) in digest.StateMachines)
+            proto.StateMachines.Add(new Proto.StateMachineDigest { StateMachine = name, Schema = schema, Value = value, Data = data });
         return proto;
     }
 
     private static ReplayDigest FromProto(Proto.ReplayDigest proto) => new(
         new(new(proto.Term), new(proto.Index)),
-        toSeq(proto.Parts.Select(part => new PartDigest(part.Part, part.Schema, part.Value, part.Data))).Strict());
+        toSeq(proto.StateMachines.Select(one => new StateMachineDigest(one.StateMachine, one.Schema, one.Value, one.Data))).Strict());
 
-    private static IEnumerable<Proto.PartLevel> ToProto(IReadOnlyList<PartLevel> parts) =>
-        parts.Select(part => new Proto.PartLevel { Name = part.Name, FeatureLevel = part.FeatureLevel == 1 ? 0 : part.FeatureLevel });
+    private static IEnumerable<Proto.StateMachineLevel> ToProto(IReadOnlyList<StateMachineLevel> machines) => machines
+        .Select(one => new Proto.StateMachineLevel { Name = one.Name, FeatureLevel = one.FeatureLevel == 1 ? 0 : one.FeatureLevel });
 
-    private static IReadOnlyList<PartLevel> FromProto(RepeatedField<Proto.PartLevel> parts)
+    private static IReadOnlyList<StateMachineLevel> FromProto(RepeatedField<Proto.StateMachineLevel> machines)
     {
-        if (parts.Count == 0) return ValueList<PartLevel>.Empty;
+        if (machines.Count == 0) return ValueList<StateMachineLevel>.Empty;
 
-        RequireValidNames([.. parts.Select(part => part.Name)]);
-        return parts.Select(part => new PartLevel(part.Name, Math.Max(1, part.FeatureLevel))).ToValueList();
+        RequireValidNames([.. machines.Select(machine => machine.Name)]);
+        return machines.Select(machine => new StateMachineLevel(machine.Name, Math.Max(1, machine.FeatureLevel))).ToValueList();
     }
 
-    private static void RequireValidNames(List<string> parts)
+    private static void RequireValidNames(List<string> names)
     {
-        if (parts.Count > PartLevel.MaxCount || parts.Where(PartLevel.IsValidName).Distinct().Count() < parts.Count)
-            throw new InvalidFrameException("There are too many parts, or the name of one is invalid or repeated");
+        if (names.Count > StateMachineLevel.MaxCount || names.Where(StateMachineLevel.IsValidName).Distinct().Count() < names.Count)
+            throw new InvalidFrameException("There are too many state machines, or the name of one is invalid or repeated");
     }
 
     private static Proto.Timeouts ToProto(Timeouts timeouts) => new()

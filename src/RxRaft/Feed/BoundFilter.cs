@@ -3,10 +3,10 @@ using System.Collections.Generic;
 namespace RxRaft;
 
 /// <summary>A filter with its argument.</summary>
-internal sealed record BoundFilter<TState, TCommand, TResult>(Func<TState, TState> SelectState, Func<TCommand, TResult, bool> Includes)
+internal sealed record BoundFilter<TState>(Func<TState, TState> SelectState, Func<ICommand<TState>, RaftResult, bool> Includes)
 {
     /// <summary>Not null if the filter includes exactly the commands that have this key.</summary>
-    public (ChangeKey Key, CommandKeys<TCommand, TResult> GetKeys)? Keyed { get; init; }
+    public (ChangeKey Key, CommandKeys<ICommand<TState>, RaftResult> GetKeys)? Keyed { get; init; }
 }
 
 /// <summary>Returns the keys that a command has changed.</summary>

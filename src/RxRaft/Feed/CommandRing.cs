@@ -5,7 +5,8 @@ using System.Runtime.CompilerServices;
 namespace RxRaft;
 
 /// <summary>A command that the state machine has applied, with its result.</summary>
-internal readonly record struct AppliedCommand<TResult>(LogIndex Index, ReadOnlyMemory<byte> Bytes, TResult Result);
+/// <param name="UtcTicks">Its <see cref="ApplyContext.WallClock"/>.</param>
+internal readonly record struct AppliedCommand<TResult>(LogIndex Index, ReadOnlyMemory<byte> Bytes, TResult Result, long UtcTicks = 0);
 
 /// <summary>The latest applied commands, up to a number and a size. Not thread-safe.</summary>
 /// <remarks>It copies the bytes, so a command costs no allocation, and keeps no buffer of the log alive.</remarks>
@@ -37,7 +38,7 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
             return;
         }
 
-        slots.Add(new Slot(command.Index, bytes.End, length, (int)commandSize, command.Result));
+        slots.Add(new Slot(command.Index, bytes.End, length, (int)commandSize, command.Result, command.UtcTicks));
         bytes.Add(command.Bytes.Span);
         size += commandSize;
     }
@@ -120,7 +121,7 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
     }
 
     /// <param name="Size">What the command and its result count against the limit.</param>
-    internal readonly record struct Slot(LogIndex Index, long Offset, int Length, int Size, TResult Result);
+    internal readonly record struct Slot(LogIndex Index, long Offset, int Length, int Size, TResult Result, long UtcTicks);
 
     /// <summary>Commands that are still within the ring. The default value is empty.</summary>
     internal readonly struct Range(List<ArraySegment<Slot>>? slots, List<ArraySegment<byte>> bytes)
@@ -142,7 +143,7 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
             get
             {
                 ref var slot = ref slots![number];
-                return new(slot.Index, bytes.AsMemory((int)(slot.Offset - slots[0].Offset), slot.Length), slot.Result);
+                return new(slot.Index, bytes.AsMemory((int)(slot.Offset - slots[0].Offset), slot.Length), slot.Result, slot.UtcTicks);
             }
         }
 

@@ -7,8 +7,7 @@ namespace RxRaft;
 /// <param name="Position">The cursor's position after the page. All commands have its history and its term.</param>
 /// <param name="Item">The reset or the mark.</param>
 /// <param name="Commands">The commands.</param>
-internal sealed record FeedPage<TState, TCommand, TResult>(
-    FeedPosition Position, FeedItem<TState, TCommand, TResult>? Item, CommandRing<TResult>.Copy Commands = default)
+internal sealed record FeedPage<TState>(FeedPosition Position, FeedItem<TState>? Item, CommandRing<RaftResult>.Copy Commands = default)
 {
     /// <summary>Whether it has only commands that the cursor's filter includes.</summary>
     public bool IsFiltered { get; init; }
@@ -16,12 +15,12 @@ internal sealed record FeedPage<TState, TCommand, TResult>(
 
 /// <summary>The place of one subscriber in the feed of a node. One call at a time, except for <see cref="Dispose"/>.</summary>
 /// <remarks>Call <see cref="Read"/> until it returns null, and then <see cref="Wait"/>.</remarks>
-internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
+internal sealed class FeedCursor<TState> : IDisposable
 {
-    private readonly NodeFeed<TState, TCommand, TResult> feed;
+    private readonly NodeFeed<TState> feed;
     private readonly Share share;
     private readonly long firstConfirmation;
-    private readonly FilterIndex<TState, TCommand, TResult>.Subscriber? index;
+    private readonly FilterIndex<TState>.Subscriber? index;
     private (LogPosition Entry, TState State) start;
     private long lastMarked;
     private long seenVersion, seenIndexVersion;
@@ -36,8 +35,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
     /// <param name="filter">If it has keys, the cursor skips the commands of other keys wherever they are indexed.</param>
     /// <param name="share">What it takes of <see cref="Limits.MaxFeedSubscribers"/>.</param>
     /// <exception cref="RaftRequestException">There is no room for another subscriber.</exception>
-    public FeedCursor(
-        NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, BoundFilter<TState, TCommand, TResult>? filter, Share share)
+    public FeedCursor(NodeFeed<TState> feed, FeedPosition? after, BoundFilter<TState>? filter, Share share)
     {
         FeedAdmission.CheckProcess(feed.Observers.FindShortage);
         (this.feed, this.share) = (feed, share);
@@ -53,7 +51,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
     public StrongBox<Exception?>? End { get; private set; }
 
     /// <returns>The next page; null if the subscriber must wait.</returns>
-    public FeedPage<TState, TCommand, TResult>? Read()
+    public FeedPage<TState>? Read()
     {
         if (pausesNext) return null;
 
@@ -92,10 +90,10 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
         if (waiter is { } action) feed.Signal.Cancel(action);
     }
 
-    private static FeedPage<TState, TCommand, TResult> CreateReset(FeedPosition position, TState state, ResetCause cause) =>
-        new(position, new FeedItem<TState, TCommand, TResult>.Reset(position, state, cause));
+    private static FeedPage<TState> CreateReset(FeedPosition position, TState state, ResetCause cause) =>
+        new(position, new FeedItem<TState>.Reset { Position = position, State = state, Cause = cause });
 
-    private FeedPage<TState, TCommand, TResult>? ReadStart(ClusterIdentity history)
+    private FeedPage<TState>? ReadStart(ClusterIdentity history)
     {
         // A node that had applied nothing may still restore a snapshot. Its initial state would then look like lost data.
         if (start.Entry == LogPosition.Zero)
@@ -110,7 +108,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
         return reset;
     }
 
-    private FeedPage<TState, TCommand, TResult>? ReadAfter(FeedPosition position, ClusterIdentity history)
+    private FeedPage<TState>? ReadAfter(FeedPosition position, ClusterIdentity history)
     {
         // Before the window is read, so that the window has all that the confirmation covers.
         var confirmation = feed.Confirmations.Latest is { } latest && latest.Number >= firstConfirmation ? latest : null;
@@ -141,7 +139,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
         return Position.Value;
     }
 
-    private FeedPage<TState, TCommand, TResult> ReadRuns(FeedPosition position, CommandRun[] runs)
+    private FeedPage<TState> ReadRuns(FeedPosition position, CommandRun[] runs)
     {
         var page = feed.Window.Read(runs);
         return page.Reset is var (state, cause)
@@ -149,18 +147,18 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
             : new(new(position.History, page.Last), Item: null, page.Commands) { IsFiltered = true };
     }
 
-    private WindowPage<TState, TResult> ReadOtherHistory()
+    private WindowPage<TState, RaftResult> ReadOtherHistory()
     {
         var (entry, state) = feed.Window.Latest;
         return new(entry) { Reset = (state, ResetCause.OtherHistory) };
     }
 
-    private FeedPage<TState, TCommand, TResult>? Mark(FeedPosition position, FeedConfirmation? confirmation)
+    private FeedPage<TState>? Mark(FeedPosition position, FeedConfirmation? confirmation)
     {
         if (!isPositionKnown || confirmation is null || confirmation.Number == lastMarked) return null;
         if (position.Index < confirmation.Index || !feed.Confirmations.IsRecent(confirmation)) return null;
 
         lastMarked = confirmation.Number;
-        return new(position, new FeedItem<TState, TCommand, TResult>.CaughtUp(position));
+        return new(position, new FeedItem<TState>.CaughtUp { Position = position });
     }
 }

@@ -2,21 +2,22 @@ namespace RxRaft;
 
 /// <summary>An item of the feed: a <see cref="Reset"/>, an <see cref="Applied"/> command, or the mark <see cref="CaughtUp"/>.</summary>
 /// <typeparam name="TState">The state of the state machine.</typeparam>
-/// <typeparam name="TCommand">The commands that clients propose.</typeparam>
-/// <typeparam name="TResult">The results that clients get.</typeparam>
-public abstract record FeedItem<TState, TCommand, TResult>
+public abstract record FeedItem<TState>
 {
-    private FeedItem(FeedPosition position) => Position = position;
+    private FeedItem() { }
 
     /// <summary>A subscription that starts after this position continues with what follows this item.</summary>
     public FeedPosition Position { get; init; }
 
-    /// <summary>The whole state. It replaces all that the subscriber has derived from earlier items.</summary>
-    /// <param name="Position">The last entry that the state contains.</param>
-    /// <param name="State">The state.</param>
-    /// <param name="Cause">Why the feed sends it.</param>
-    public sealed record Reset(FeedPosition Position, TState State, ResetCause Cause) : FeedItem<TState, TCommand, TResult>(Position)
+    /// <summary>The whole state at its position. It replaces all that the subscriber has derived from earlier items.</summary>
+    public sealed record Reset : FeedItem<TState>
     {
+        /// <summary>The state, or what a filter has selected of it.</summary>
+        public required TState State { get; init; }
+
+        /// <summary>Why the feed sends it.</summary>
+        public ResetCause Cause { get; init; }
+
         /// <summary>Creates the error for a subscriber that allows no reset.</summary>
         internal static RaftRequestException CreateError(FeedPosition? after, ResetCause cause) => new(new RequestOutcome.Rejected(
             RejectionCause.ResetRequired,
@@ -29,47 +30,43 @@ public abstract record FeedItem<TState, TCommand, TResult>
     }
 
     /// <summary>A command that the state machine has applied. Duplicates and commands that threw are not in the feed.</summary>
-    public sealed record Applied : FeedItem<TState, TCommand, TResult>
+    /// <remarks>One pattern gives both with their types: <c>Applied { Command: Transfer transfer, Result: int left }</c>.</remarks>
+    public sealed record Applied : FeedItem<TState>
     {
-        private readonly TResult result;
-        private readonly string? missingResultReason;       // the equality of an option would start LanguageExt's scan of all types
-
-        /// <summary>Creates the item of a command with its result.</summary>
-        public Applied(FeedPosition position, TCommand command, TResult result) : base(position)
-        {
-            Command = command;
-            this.result = result;
-        }
+        private readonly object? result;
 
         /// <summary>The command, as the state machine's serializer reads it from the log. Subscribers share this object.</summary>
-        public TCommand Command { get; init; }
+        public required ICommand<TState> Command { get; init; }
 
-        /// <summary>What <c>Apply</c> has returned.</summary>
+        /// <summary>What <c>Apply</c> has returned: a value of the type that the command declares.</summary>
         /// <exception cref="ResultLostException">The result is missing: see <see cref="HasResult"/>.</exception>
-        public TResult Result => missingResultReason is null ? result : throw new ResultLostException(missingResultReason);
+        public object? Result
+        {
+            get => MissingResultReason is { } reason ? throw new ResultLostException(reason) : result;
+            init => result = value;
+        }
+
+        /// <summary>The <see cref="ApplyContext.WallClock"/> with which the command was applied. It is the same at every node.</summary>
+        public DateTimeOffset WallClock { get; init; }
 
         /// <summary>False if the result could not be serialized, sent or read. That happens only at a remote client.</summary>
-        public bool HasResult => missingResultReason is null;
+        public bool HasResult => MissingResultReason is null;
 
-        /// <summary>Why the result is missing, in English; none if it is not.</summary>
-        public Option<string> MissingResultReason
-        {
-            get => Optional(missingResultReason);
-            init => missingResultReason = value.Case as string;
-        }
+        /// <summary>Why the result is missing, in English; null if it is not.</summary>
+        public string? MissingResultReason { get; init; }
 
         /// <summary>Describes the item, also if its result is missing.</summary>
         public override string ToString() =>
-            $"Applied {{ Position = {Position}, Command = {Command}, Result = {(HasResult ? result : "missing")} }}";
+            $"Applied {{ Position = {Position}, Command = {Command}, Result = {(HasResult ? result : "missing")}, "
+            + $"WallClock = {WallClock:O} }}";
     }
 
     /// <summary>The subscriber is current. Repeated about once a second, so a longer silence means a fault.</summary>
-    /// <param name="Position">All commands up to here have been delivered.</param>
     /// <remarks>
-    /// A leader has confirmed with a quorum that the earlier items contain every command that had completed before the subscription,
-    /// and every one that had completed 2 s before the node sent this mark.
+    /// All commands up to its position have been delivered. A leader has confirmed with a quorum that they include every command that had
+    /// completed before the subscription, and every one that had completed 2 s before the node sent this mark.
     /// </remarks>
-    public sealed record CaughtUp(FeedPosition Position) : FeedItem<TState, TCommand, TResult>(Position);
+    public sealed record CaughtUp : FeedItem<TState>;
 }
 
 /// <summary>Why a feed sends the whole state.</summary>

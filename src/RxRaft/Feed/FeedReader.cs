@@ -4,16 +4,15 @@ namespace RxRaft;
 /// <remarks>One call at a time. After <see cref="ReadPage"/>, take the page's item, or else its commands one by one.</remarks>
 /// <param name="filter">Null for the whole feed.</param>
 /// <param name="share">Null for a local subscriber.</param>
-internal sealed class FeedReader<TState, TCommand, TResult>(
-    NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, BoundFilter<TState, TCommand, TResult>? filter, Share? share = null)
+internal sealed class FeedReader<TState>(NodeFeed<TState> feed, FeedPosition? after, BoundFilter<TState>? filter, Share? share = null)
     : IDisposable
 {
-    private FeedPage<TState, TCommand, TResult>? page;      // only while it has commands left: a state must not stay in memory
+    private FeedPage<TState>? page;      // only while it has commands left: a state must not stay in memory
     private int nextCommand;
     private bool wasDecoded;
-    private TCommand? filtered;                             // the command that the filter has seen last
+    private ICommand<TState>? filtered;                             // the command that the filter has seen last
 
-    public FeedCursor<TState, TCommand, TResult> Cursor { get; } = new(feed, after, filter, share ?? Share.OfNode);
+    public FeedCursor<TState> Cursor { get; } = new(feed, after, filter, share ?? Share.OfNode);
 
     public bool HasFilter => filter is not null;
 
@@ -25,7 +24,7 @@ internal sealed class FeedReader<TState, TCommand, TResult>(
         page is null ? Cursor.Position!.Value : page.Position with { Index = page.Commands[nextCommand - 1].Index };
 
     /// <returns>The current page if it has commands left, or else the next one; null if the subscriber must wait.</returns>
-    public FeedPage<TState, TCommand, TResult>? ReadPage()
+    public FeedPage<TState>? ReadPage()
     {
         if (page is not null) return page;
 
@@ -35,7 +34,7 @@ internal sealed class FeedReader<TState, TCommand, TResult>(
     }
 
     /// <summary>Returns the next command of the page without taking it; null if the filter leaves it out.</summary>
-    public (FeedPosition Position, AppliedCommand<TResult> Command)? PeekCommand()
+    public (FeedPosition Position, AppliedCommand<RaftResult> Command)? PeekCommand()
     {
         var command = page!.Commands[nextCommand];
         var position = page.Position with { Index = command.Index };
@@ -47,7 +46,8 @@ internal sealed class FeedReader<TState, TCommand, TResult>(
     }
 
     /// <summary>Deserializes what <see cref="PeekCommand"/> has returned last, unless the filter has needed that already.</summary>
-    public TCommand Decode(FeedPosition position, ReadOnlyMemory<byte> bytes) => wasDecoded ? filtered! : feed.Decode(position, bytes);
+    public ICommand<TState> Decode(FeedPosition position, ReadOnlyMemory<byte> bytes) =>
+        wasDecoded ? filtered! : feed.Decode(position, bytes);
 
     public void TakeCommand()
     {

@@ -6,8 +6,7 @@ namespace RxRaft;
 
 /// <summary>Reads the window once for all subscribers of a filter, and notes where the commands of their keys are. Thread-safe.</summary>
 /// <remarks>A command wakes only the subscribers of its keys. A mark, a reset and the end of the node wake them all.</remarks>
-internal sealed class FilterIndex<TState, TCommand, TResult>(
-    NodeFeed<TState, TCommand, TResult> feed, CommandKeys<TCommand, TResult> getKeys)
+internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICommand<TState>, RaftResult> getKeys)
 {
     private readonly Lock gate = new();
     private readonly Dictionary<ChangeKey, (KeyRuns Runs, LinkedList<Subscriber> Subscribers)> keys = [];
@@ -69,14 +68,14 @@ internal sealed class FilterIndex<TState, TCommand, TResult>(
 
     /// <summary>Returns each key of each command, with the entry before that command.</summary>
     /// <returns>Null if code of the application has thrown. Each subscriber then reads the page, and meets the exception itself.</returns>
-    private List<(ChangeKey Key, LogPosition Before)>? TryFindChanges(WindowPage<TState, TResult> page)
+    private List<(ChangeKey Key, LogPosition Before)>? TryFindChanges(WindowPage<TState, RaftResult> page)
     {
         var changes = new List<(ChangeKey, LogPosition)>();
         try
         {
             for (var i = 0; i < page.Commands.Count; i++)
             {
-                var (index, bytes, result) = page.Commands[i];
+                var (index, bytes, result, _) = page.Commands[i];
                 var command = feed.Decode(new(feed.History, page.Last.Term, index), bytes);
                 var before = index.Previous == indexedUpTo.Index ? indexedUpTo : new(page.Last.Term, index.Previous);
                 foreach (var key in getKeys(command, result).Distinct()) changes.Add((key, before));
@@ -109,14 +108,14 @@ internal sealed class FilterIndex<TState, TCommand, TResult>(
     /// <summary>The view of one cursor on the index.</summary>
     public sealed class Subscriber : IDisposable
     {
-        private readonly FilterIndex<TState, TCommand, TResult> index;
+        private readonly FilterIndex<TState> index;
         private readonly ChangeKey key;
         private readonly KeyRuns runs;
         private readonly LinkedListNode<Subscriber> place;
         private Action? waiter;
         private long version;
 
-        public Subscriber(FilterIndex<TState, TCommand, TResult> index, ChangeKey key, KeyRuns runs, LinkedList<Subscriber> group) =>
+        public Subscriber(FilterIndex<TState> index, ChangeKey key, KeyRuns runs, LinkedList<Subscriber> group) =>
             (this.index, this.key, this.runs, place) = (index, key, runs, group.AddLast(this));
 
         /// <inheritdoc cref="FeedSignal.Version"/>

@@ -9,29 +9,26 @@ using System.Threading.Tasks;
 namespace RxRaft;
 
 /// <summary>Turns what a reader finds into items, for a subscriber in the process of the node.</summary>
-internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
+internal sealed class LocalSubscription<TState> : IDisposable
 {
-    private readonly FeedReader<TState, TCommand, TResult> reader;
+    private readonly FeedReader<TState> reader;
     private readonly bool allowReset;
     private volatile bool isDisposed;
 
-    private LocalSubscription(
-        NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, bool allowReset,
-        Func<BoundFilter<TState, TCommand, TResult>>? bindFilter)
+    private LocalSubscription(NodeFeed<TState> feed, FeedPosition? after, bool allowReset, Func<BoundFilter<TState>>? bindFilter)
     {
         reader = new(feed, after, bindFilter?.Invoke());
         this.allowReset = allowReset;
     }
 
     /// <summary>The observers must not throw: see <see cref="ObserverGuard"/>.</summary>
-    public static IObservable<FeedItem<TState, TCommand, TResult>> Observe(
-        NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, bool allowReset,
-        Func<BoundFilter<TState, TCommand, TResult>>? bindFilter) =>
-        Observable.Create<FeedItem<TState, TCommand, TResult>>(observer =>
+    public static IObservable<FeedItem<TState>> Observe(
+        NodeFeed<TState> feed, FeedPosition? after, bool allowReset, Func<BoundFilter<TState>>? bindFilter) =>
+        Observable.Create<FeedItem<TState>>(observer =>
         {
             try
             {
-                var subscription = new LocalSubscription<TState, TCommand, TResult>(feed, after, allowReset, bindFilter);
+                var subscription = new LocalSubscription<TState>(feed, after, allowReset, bindFilter);
                 feed.Observers.Run(() => subscription.Deliver(observer));
                 return subscription;
             }
@@ -42,11 +39,11 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
             }
         });
 
-    public static async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Enumerate(
-        NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, bool allowReset,
-        Func<BoundFilter<TState, TCommand, TResult>>? bindFilter, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public static async IAsyncEnumerable<FeedItem<TState>> Enumerate(
+        NodeFeed<TState> feed, FeedPosition? after, bool allowReset,
+        Func<BoundFilter<TState>>? bindFilter, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var subscription = new LocalSubscription<TState, TCommand, TResult>(feed, after, allowReset, bindFilter);
+        using var subscription = new LocalSubscription<TState>(feed, after, allowReset, bindFilter);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -72,7 +69,7 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
         reader.Dispose();
     }
 
-    private void Deliver(IObserver<FeedItem<TState, TCommand, TResult>> observer)
+    private void Deliver(IObserver<FeedItem<TState>> observer)
     {
         try
         {
@@ -94,25 +91,31 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
 
     /// <param name="item">Null if there was only something that the subscriber does not get.</param>
     /// <returns>False if the subscriber must wait.</returns>
-    private bool TryRead(out FeedItem<TState, TCommand, TResult>? item)
+    private bool TryRead(out FeedItem<TState>? item)
     {
         var after = reader.Cursor.Position;
         var page = reader.ReadPage();
         item = page?.Item switch
         {
-            FeedItem<TState, TCommand, TResult>.Reset { Cause: not ResetCause.Start } reset when !allowReset =>
-                throw FeedItem<TState, TCommand, TResult>.Reset.CreateError(after, reset.Cause),
-            FeedItem<TState, TCommand, TResult>.Reset reset => reset with { State = reader.SelectState(reset.State) },
+            FeedItem<TState>.Reset { Cause: not ResetCause.Start } reset when !allowReset =>
+                throw FeedItem<TState>.Reset.CreateError(after, reset.Cause),
+            FeedItem<TState>.Reset reset => reset with { State = reader.SelectState(reset.State) },
             null when reader.HasCommand => TakeCommand(),
             var mark => mark,
         };
         return page is not null;
     }
 
-    private FeedItem<TState, TCommand, TResult>.Applied? TakeCommand()
+    private FeedItem<TState>.Applied? TakeCommand()
     {
         var next = reader.PeekCommand();
         reader.TakeCommand();
-        return next is var (position, command) ? new(position, reader.Decode(position, command.Bytes), command.Result) : null;
+        return next is not var (position, command) ? null : new()
+        {
+            Position = position,
+            Command = reader.Decode(position, command.Bytes),
+            Result = command.Result.Value,
+            WallClock = new(command.UtcTicks, TimeSpan.Zero),
+        };
     }
 }

@@ -6,18 +6,17 @@ using System.Threading;
 namespace RxRaft;
 
 /// <summary>The feed of one node. The thread that applies commands fills it, and each subscriber reads it with a cursor.</summary>
-internal sealed class NodeFeed<TState, TCommand, TResult>
+internal sealed class NodeFeed<TState>
 {
     private readonly LocalNodeView node;
-    private readonly ResultSizes<TResult> resultSizes;
-    private readonly ISerializer<TCommand> serializer;
-    private readonly RecentValues<TCommand> decoded;
-    private readonly ConcurrentDictionary<CommandKeys<TCommand, TResult>, FilterIndex<TState, TCommand, TResult>> filterIndexes = [];
+    private readonly ResultSizes<RaftResult> resultSizes;
+    private readonly ISerializer<ICommand<TState>> serializer;
+    private readonly RecentValues<ICommand<TState>> decoded;
+    private readonly ConcurrentDictionary<CommandKeys<ICommand<TState>, RaftResult>, FilterIndex<TState>> filterIndexes = [];
     private volatile StrongBox<Exception?>? end;
 
     public NodeFeed(
-        IStateMachine<TState, TCommand, TResult> stateMachine, LocalNodeView node, ClientRequests requests, IScheduler timers,
-        ObserverScheduler observers)
+        IStateMachine<TState> stateMachine, LocalNodeView node, ClientRequests requests, IScheduler timers, ObserverScheduler observers)
     {
         this.node = node;
         resultSizes = new(node.State.Options.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
@@ -36,7 +35,7 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
 
     public ObserverScheduler Observers { get; }
 
-    public FeedWindow<TState, TResult> Window { get; }
+    public FeedWindow<TState, RaftResult> Window { get; }
 
     /// <summary>The latest state and later ones, also while the node replays its log.</summary>
     public StateStream<(LogIndex Index, TState State)> States => Window.GetStates(Observers);
@@ -52,39 +51,34 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     public StrongBox<Exception?>? End => end;
 
     /// <summary>Returns the index that all subscribers of a filter with keys share. Thread-safe.</summary>
-    public FilterIndex<TState, TCommand, TResult> GetIndex(CommandKeys<TCommand, TResult> getKeys) =>
+    public FilterIndex<TState> GetIndex(CommandKeys<ICommand<TState>, RaftResult> getKeys) =>
         filterIndexes.GetOrAdd(getKeys, _ => new(this, getKeys));
 
     /// <summary>Forgets an index that has no subscribers. A subscriber that got it just before can still use it. Thread-safe.</summary>
     /// <remarks>The indexes are not in a weak table: they refer to the node, so a static filter would keep it in memory.</remarks>
-    public void RemoveIndex(CommandKeys<TCommand, TResult> getKeys, FilterIndex<TState, TCommand, TResult> index) =>
+    public void RemoveIndex(CommandKeys<ICommand<TState>, RaftResult> getKeys, FilterIndex<TState> index) =>
         filterIndexes.TryRemove(new(getKeys, index));
 
     /// <summary>Reads a command of the window. All subscribers that keep up get the same object. Thread-safe.</summary>
-    public TCommand Decode(FeedPosition position, ReadOnlyMemory<byte> bytes) =>
+    public ICommand<TState> Decode(FeedPosition position, ReadOnlyMemory<byte> bytes) =>
         Confirmations.SubscriberCount <= 1 ? serializer.Deserialize(bytes) : DecodeShared(position, bytes);
 
     /// <summary>Reads a command that others may need too. Thread-safe.</summary>
     /// <remarks>It reads a copy, because the command may keep its bytes, and with them those of a whole page.</remarks>
-    public TCommand DecodeShared(FeedPosition position, ReadOnlyMemory<byte> bytes) =>
+    public ICommand<TState> DecodeShared(FeedPosition position, ReadOnlyMemory<byte> bytes) =>
         decoded.TryGet(position, out var command) ? command : decoded.Add(position, serializer.Deserialize(bytes.ToArray()));
 
     /// <summary>Call it before each entry, on the thread that applies it.</summary>
-    public void OnApplying()
-    {
-        if (RuntimeHelpers.IsReferenceOrContainsReferences<TResult>()) resultSizes.Start();
-    }
+    public void OnApplying() => resultSizes.Start();
 
     /// <summary>Adds the next entry.</summary>
     /// <param name="command">Null unless it is a command that the state machine has applied.</param>
     /// <param name="entry">Its position.</param>
     /// <param name="state">The state after it.</param>
     /// <param name="isConfiguration">Whether it is a configuration. A new feature level or a restore may change the state.</param>
-    public void OnApplied(in AppliedCommand<TResult>? command, LogPosition entry, TState state, bool isConfiguration)
+    public void OnApplied(in AppliedCommand<RaftResult>? command, LogPosition entry, TState state, bool isConfiguration)
     {
-        var resultSize = RuntimeHelpers.IsReferenceOrContainsReferences<TResult>() && command is { } applied
-            ? resultSizes.Measure(applied.Result, applied.Bytes.Length, state)
-            : 0;
+        var resultSize = command is { } applied ? resultSizes.Measure(applied.Result, applied.Bytes.Length, state) : 0;
         Window.Append(command, resultSize, entry, state, isConfiguration);
         Signal.Raise();
         Advanced?.Invoke();

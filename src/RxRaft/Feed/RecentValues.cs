@@ -32,7 +32,7 @@ internal sealed class RecentValues<T>(int windowBytes)
     }
 
     /// <returns>The value.</returns>
-    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(FeedItem<,,>.Applied))]      // to measure them natively
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(FeedItem<>.Applied))]      // to measure them natively
     public T Add(FeedPosition position, T value)
     {
         lock (gate)

@@ -74,7 +74,11 @@ public sealed class Outbox<T> : IOutbox
             key = last with { Number = last.Number + 1 };
         return new(this, Items.Add(new()
         {
-            Key = key.Format(Name), Value = value, Group = group, AddedAt = context.WallClock, Receiver = receiver,
+            Key = key.Format(Name),
+            Value = value,
+            Group = group,
+            AddedAt = context.WallClock,
+            Receiver = receiver,
         }));
     }
 

@@ -14,8 +14,8 @@ namespace RxRaft;
 /// <param name="options">The limits.</param>
 /// <param name="reports">Shared by the node's outboxes.</param>
 /// <param name="logFailure">Gets the key, the number of the attempt, and its failure.</param>
-internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
-    RaftNode<TState, TCommand, TResult> node, Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done,
+internal sealed class OutboxRunner<TState, TItem>(
+    StateMachineNode<TState> node, Func<TState, Outbox<TItem>?> pending, Func<string, ICommand<TState>> done,
     Func<OutboxItem<TItem>, WorkContext, CancellationToken, Task> handle, OutboxOptions options, OutboxReports reports,
     Action<string, int, Exception> logFailure) : IOutboxRunner
 {
@@ -76,7 +76,7 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
         var reached = new TaskCompletionSource();
         using var subscriptions = new CompositeDisposable(
             leaseLost.Register(() => reached.TrySetResult()),
-            node.LocalStates.Select(_ => Unit.Default).Merge(node.StatusChanges.Select(_ => Unit.Default))
+            node.LocalStates.Select(_ => Unit.Default).Merge(node.Runtime.Observers.ObserveSteps(NodeStatus.From).Select(_ => Unit.Default))
                 .Where(_ => condition()).Subscribe(_ => reached.TrySetResult(), _ => { }));
         await reached.Task.ContinueInline();
     }

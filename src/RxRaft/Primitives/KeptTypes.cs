@@ -49,7 +49,7 @@ public static class KeptTypes
     [DynamicDependency(NonPublicFields, typeof(KeyValuePair<,>))]
     internal static bool Contains(Type type)
     {
-        if (!IsNative || type == typeof(object) || type == typeof(ValueType) || type == typeof(Nothing)) return true;
+        if (!IsNative || type == typeof(object) || type == typeof(ValueType)) return true;
 
         var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
         if (definition == typeof(ValueTuple<>) || definition == typeof(ValueTuple<,>) || definition == typeof(KeyValuePair<,>)) return true;

@@ -12,9 +12,8 @@ namespace RxRaft;
 /// It finds them by name, and serializes arguments and results, as for a remote client. So a mistake shows at once, and not only when the
 /// caller moves to another process.
 /// </remarks>
-internal sealed class LocalQueries<TState, TCommand, TResult>(
-    QueryTable<TState, TCommand, TResult> table, LiveQueries<TState, TCommand, TResult> live, ClientRequests requests,
-    ObserverScheduler threads, RequestObservables observables)
+internal sealed class LocalQueries<TState>(
+    QueryTable<TState> table, LiveQueries<TState> live, ClientRequests requests, ObserverScheduler threads, RequestObservables observables)
 {
     /// <summary>So many query names get their own share of the threads. Further names use that of the whole state.</summary>
     /// <remarks>A node that serves no clients accepts any name.</remarks>
@@ -42,14 +41,8 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
     public IRaftObservable<TState> ObserveStates(ISerializer<TState> serializer) =>
         new StateObservable(this, new(RaftQuery.ForWholeState(serializer), table.Serializers), observables);
 
-    /// <summary>Serializes the argument of a filter now, and returns the function that binds it for each subscription.</summary>
-    public Func<BoundFilter<TState, TCommand, TResult>> Prepare<TArgument>(
-        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument)
-    {
-        ArgumentNullException.ThrowIfNull(filter);
-        var call = QueryCall.Create(filter, argument, table.Serializers.ForArgument(filter));
-        return () => GetOrThrow(table.BindFilter(call));
-    }
+    /// <summary>Returns the function that binds a filter for each subscription; null without a filter.</summary>
+    public Func<BoundFilter<TState>>? Prepare(QueryCall? filter) => filter is { } call ? () => GetOrThrow(table.BindFilter(call)) : null;
 
     private static T GetOrThrow<T>(Either<RequestOutcome.Rejected, T> bound) =>
         bound.Match(value => value, rejected => throw new RaftRequestException(rejected));
@@ -114,8 +107,7 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
         }
     }
 
-    private class LocalObservable<T>(
-        LocalQueries<TState, TCommand, TResult> owner, PreparedView<TState, T> view, RequestObservables context, string name)
+    private class LocalObservable<T>(LocalQueries<TState> owner, PreparedView<TState, T> view, RequestObservables context, string name)
         : ViewObservable<TState, QueryValue, T>(view, context, owner.GetShare(view.Calls), name)
     {
         private static readonly DeliveryRules<ViewUpdate<QueryValue>> InBatches = CreateRules(isFrequent: true);
@@ -131,8 +123,7 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
     }
 
     /// <summary>Passes the state on without serializing it.</summary>
-    private sealed class StateObservable(
-        LocalQueries<TState, TCommand, TResult> owner, PreparedView<TState, TState> view, RequestObservables context)
+    private sealed class StateObservable(LocalQueries<TState> owner, PreparedView<TState, TState> view, RequestObservables context)
         : LocalObservable<TState>(owner, view, context, "States")
     {
         protected override object GetFingerprint(QueryValue value) => new StateIdentity((TState)value.State!);

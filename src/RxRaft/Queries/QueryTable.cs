@@ -6,9 +6,8 @@ using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 namespace RxRaft;
 
 /// <summary>The queries and filters of one state machine at a node, for its local and its remote callers. Thread-safe.</summary>
-internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine)
+internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stateMachine)
 {
-    private readonly CommandTable<TState>? typedCommands = CommandTable<TState>.Find(stateMachine);
     private volatile Dictionary<string, RaftQuery>? offered;
 
     public NodeId Node => node;
@@ -24,8 +23,8 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node, IStateM
         {
             if (!query.StateType.IsAssignableFrom(typeof(TState)))
                 throw new ArgumentException($"The query '{query.Name}' reads a {query.StateType}, but the state is a {typeof(TState)}");
-            if (query is IFeedFilter and not IFeedFilter<TState, TCommand, TResult>)
-                throw new ArgumentException($"The filter '{query.Name}' is for other types than those of the state machine");
+            if (query is IFeedFilter and not IFeedFilter<TState>)
+                throw new ArgumentException($"The filter '{query.Name}' is for another type of state than {typeof(TState)}");
             RequireOwnCommands(query);
             query.RequireSerializable(Serializers);
             if (!byName.TryAdd(query.Name, query)) throw new ArgumentException($"Two queries have the name '{query.Name}': rename one");
@@ -39,18 +38,14 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node, IStateM
     {
         foreach (var rule in query.Rules.OfType<ChangeRule.OfCommands>())
         {
-            var typed = typedCommands?.Kinds.Where(kind => kind.Type.IsAssignableTo(rule.CommandType)).ToList() ?? [];
-            if (typed is []) Require(rule.CommandType, [typeof(TCommand)], "commands");
-            if (rule.ResultType == typeof(TResult)) continue;
+            var kinds = stateMachine.Commands.Kinds.Where(kind => kind.Type.IsAssignableTo(rule.CommandType)).ToList();
+            var start = $"ChangedBy of the query '{query.Name}' takes a";
+            if (kinds is [] && !rule.CommandType.IsAssignableTo(typeof(ICommand<TState>)))
+                throw new ArgumentException($"{start} {rule.CommandType}, but no command for {typeof(TState)} has that type");
 
-            Require(rule.ResultType, typed is [] ? [typeof(TResult)] : [.. typed.Select(kind => kind.ResultType)], "results of commands");
-        }
-
-        void Require(Type declared, Type[] actual, string subject)
-        {
-            if (!actual.Any(type => MayOverlap(declared, type)))
-                throw new ArgumentException($"ChangedBy of the query '{query.Name}' takes a {declared}, "
-                    + $"but the {subject} are {string.Join(" or ", actual.Distinct())}");
+            var results = kinds.Select(kind => kind.ResultType).Distinct().ToList();
+            if (results is not [] && !results.Exists(type => MayOverlap(rule.ResultType, type)))
+                throw new ArgumentException($"{start} {rule.ResultType}, but the results of commands are {string.Join(" or ", results)}");
         }
 
         static bool MayOverlap(Type declared, Type actual) =>
@@ -61,7 +56,7 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node, IStateM
         (offered is null ? call.Definition : offered.GetValueOrDefault(call.Name)) is { } query
             ? query
             : new Rejected(RejectionCause.InvalidRequest, $"{node} has no query '{Handshake.SanitizeForLog(call.Name)}': "
-                + "pass it to ServeClients at every node, before a client uses it");
+                + "make it a public static member of the state machine, or add it to its Queries, and deploy that to every node first");
 
     /// <summary>Finds all queries of a view, for one observer.</summary>
     public Either<Rejected, QuerySubscription[]> FindAll(QueryCall[] calls)
@@ -87,11 +82,11 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node, IStateM
         Bind(call, (query, argument) => query.BindWriter(argument, Serializers));
 
     /// <summary>Reads an argument. If a function of the filter fails later, it throws a <see cref="RaftRequestException"/>.</summary>
-    public Either<Rejected, BoundFilter<TState, TCommand, TResult>> BindFilter(QueryCall call) => Bind(call, (query, argument) =>
+    public Either<Rejected, BoundFilter<TState>> BindFilter(QueryCall call) => Bind(call, (query, argument) =>
     {
-        var filter = query as IFeedFilter<TState, TCommand, TResult> ?? throw new InvalidOperationException("It is not a filter");
+        var filter = query as IFeedFilter<TState> ?? throw new InvalidOperationException("It is not a filter");
         var bound = filter.Bind(argument, Serializers);
-        var includes = ((TCommand Command, TResult Result) applied) => bound.Includes(applied.Command, applied.Result);
+        var includes = ((ICommand<TState> Command, RaftResult Result) applied) => bound.Includes(applied.Command, applied.Result);
         return bound with
         {
             SelectState = state => RunFilter(call.Name, bound.SelectState, state),

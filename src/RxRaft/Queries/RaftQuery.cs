@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 
 namespace RxRaft;
@@ -8,12 +9,11 @@ namespace RxRaft;
 /// <summary>A query or a filter: a function with a name, by which remote clients can call it.</summary>
 /// <remarks>
 /// Create a <see cref="RaftQuery{TState, TResult}"/>, a <see cref="RaftQuery{TState, TArgument, TResult}"/>, or a
-/// <see cref="FeedFilter{TState, TCommand, TResult, TArgument}"/>. Pass it to <c>ServeClients</c>, if the nodes call that.
+/// <see cref="FeedFilter{TState, TArgument}"/>. Remote clients can use those in <see cref="RaftStateMachine.Queries"/>.
 /// </remarks>
 public abstract class RaftQuery
 {
-    /// <summary>Sets the name. Only RxRaft derives from this class directly.</summary>
-    protected RaftQuery(string name) => Name = name;
+    private protected RaftQuery(string name) => Name = name;
 
     /// <summary>The name that clients send.</summary>
     public string Name { get; }
@@ -50,6 +50,7 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     /// In a read, it delays the other reads of the same client. For an observer, it delays the other observers of this query.
     /// </param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
+    [SuppressMessage("ApiDesign", "RS0022", Justification = "The base class has no protected members")]
     public RaftQuery(string name, Func<TState, TArgument, TResult> read) : base(name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -60,17 +61,17 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     /// <summary>Defines the query without a name, which reads the whole state.</summary>
     internal RaftQuery(Func<TState, TArgument, TResult> read) : base("") => Read = read;
 
-    /// <summary>Converts the argument. By default null: it is JSON with the options of the state machine.</summary>
+    /// <summary>Converts the argument. By default null: the state machine chooses, as for its own values.</summary>
     public ISerializer<TArgument>? ArgumentSerializer { get; init; }
 
-    /// <summary>Converts the result. By default null: it is JSON with the options of the state machine.</summary>
+    /// <summary>Converts the result. By default null: the state machine chooses, as for its own values.</summary>
     public ISerializer<TResult>? ResultSerializer { get; init; }
 
     internal override Type StateType => typeof(TState);
 
     internal Func<TState, TArgument, TResult> Read { get; }
 
-    /// <summary>Returns the view of this query for one argument, to read or observe it together with others.</summary>
+    /// <summary>Returns the view of this query for one argument, to read or observe it, alone or together with others.</summary>
     public IRaftView<TState, TResult> For(TArgument argument) => new QueryView<TState, TArgument, TResult>(this, argument);
 
     /// <summary>Returns the view of this query for several arguments. Its value has one result for each, in their order.</summary>
@@ -83,9 +84,9 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     }
 
     /// <summary>Declares for which arguments a type of command may change the result. The query then runs only for those.</summary>
-    /// <typeparam name="TCommand">The command type of the state machine, or a subtype. Derived types count too.</typeparam>
+    /// <typeparam name="TCommand">A type of command, or a base type of several.</typeparam>
     /// <param name="keys">Returns those arguments, as in <c>(Deposit deposit) => [deposit.Account]</c>. Too many do no harm.</param>
-    /// <returns>A copy of this query with one more declaration. Pass that copy to <c>ServeClients</c>.</returns>
+    /// <returns>A copy of this query with one more declaration. Use that copy in its place.</returns>
     /// <remarks>
     /// <para>
     /// Declarations add up. <b>After the first one, a command that none of them names counts as changing nothing.</b> A missed change
@@ -109,8 +110,8 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     public RaftQuery<TState, TArgument, TResult> ChangedBy<TCommand>() => Add(ChangeRule.ForAllArguments<TCommand>());
 
     /// <summary>Declares keys that only the result of a command shows, such as a new id.</summary>
-    /// <typeparam name="TCommand">The command type of the state machine, or a subtype.</typeparam>
-    /// <typeparam name="TCommandResult">Its result type, or a subtype.</typeparam>
+    /// <typeparam name="TCommand">A type of command, or a base type of several.</typeparam>
+    /// <typeparam name="TCommandResult">Its type of result, or a type that is derived from that.</typeparam>
     /// <param name="keys">Gets a command and its result, and returns the arguments whose results may have changed.</param>
     /// <inheritdoc cref="ChangedBy{TCommand}(Func{TCommand, IEnumerable{TArgument}})" path="/*[self::returns or self::remarks]"/>
     public RaftQuery<TState, TArgument, TResult> ChangedBy<TCommand, TCommandResult>(
@@ -121,7 +122,7 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     }
 
     /// <summary>Declares keys for a query whose argument has more than the key, such as an account and a page number.</summary>
-    /// <typeparam name="TCommand">The command type of the state machine, or a subtype.</typeparam>
+    /// <typeparam name="TCommand">A type of command, or a base type of several.</typeparam>
     /// <typeparam name="TKey">The type of the keys.</typeparam>
     /// <param name="keys">Returns the keys that a command may change.</param>
     /// <param name="keyOf">Returns the key of an argument. If it throws, the observers of that argument are rejected.</param>
@@ -208,7 +209,7 @@ public sealed class RaftQuery<TState, TResult> : RaftQuery<TState, Unit, TResult
 
     /// <summary>Declares that a type of command may change the result. Commands that are not declared then do not run the query.</summary>
     /// <typeparam name="TCommand">A type of commands. Derived types count too.</typeparam>
-    /// <returns>A copy of this query with one more declaration. Pass that copy to <c>ServeClients</c>.</returns>
+    /// <returns>A copy of this query with one more declaration. Use that copy in its place.</returns>
     public new RaftQuery<TState, TResult> ChangedBy<TCommand>() => (RaftQuery<TState, TResult>)base.ChangedBy<TCommand>();
 
     private sealed class NoArgument : ISerializer<Unit>

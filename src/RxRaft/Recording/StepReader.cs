@@ -34,7 +34,7 @@ internal sealed class StepReader(int maxItems)
             Kind.EndPause => new Input.EndPause(ReadSingleRequest(step), TreeCodec.Read<ClusterPauses>(step.Value ?? new())),
             Kind.FinishUpgrade => new Input.FinishUpgrade(ReadSingleRequest(step)),
             Kind.UpgradeTried => ReadUpgradeDryRun(step),
-            Kind.PartRequested => new Input.PartRequested(TreeCodec.Read<string>(step.Value ?? new())),
+            Kind.StateMachineRequested => new Input.StateMachineRequested(TreeCodec.Read<string>(step.Value ?? new())),
             Kind.TakeSnapshot => new Input.TakeSnapshot(ReadSingleRequest(step)),
             Kind.BeginShutdown => new Input.BeginShutdown(ReadSingleRequest(step)),
             Kind.ChangeMembership => new Input.ChangeMembership(
@@ -43,7 +43,7 @@ internal sealed class StepReader(int maxItems)
             Kind.LeaderWorkChanged => new Input.LeaderWorkChanged(TreeCodec.Read<TimeSpan>(step.Value ?? new())),
             Kind.DigestComputed => new Input.DigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
             Kind.ReplayDigestComputed => new Input.ReplayDigestComputed(TreeCodec.Read<ReplayDigest>(step.Value ?? new())),
-            Kind.StateMachineMeasured => new Input.StateMachineMeasured(TreeCodec.Read<StateMachineStatus>(step.Value ?? new())),
+            Kind.StateMachineMeasured => new Input.StateMachineMeasured(TreeCodec.Read<ApplyStatus>(step.Value ?? new())),
             Kind.StorageMeasured => new Input.StorageMeasured(TreeCodec.Read<StorageStatus>(step.Value ?? new())),
             Kind.ProbeStorage => new Input.ProbeStorage(),
             Kind.ObserverFailed => ReadObserverFailure(step),

@@ -43,7 +43,7 @@ internal sealed class StepWriter
         Input.FinishUpgrade(var request) => CreateRequestStep(Kind.FinishUpgrade, Seq1(request)),
         Input.UpgradeTried(var index, var duration, var problem) =>
             SetValue(new() { Kind = Kind.UpgradeTried, Index = index.Value }, TreeCodec.Write((duration, problem))),
-        Input.PartRequested(var part) => SetValue(new() { Kind = Kind.PartRequested }, TreeCodec.Write(part)),
+        Input.StateMachineRequested(var name) => SetValue(new() { Kind = Kind.StateMachineRequested }, TreeCodec.Write(name)),
         Input.TakeSnapshot(var request) => CreateRequestStep(Kind.TakeSnapshot, Seq1(request)),
         Input.BeginShutdown(var request) => CreateRequestStep(Kind.BeginShutdown, Seq1(request)),
         Input.ChangeMembership(var request, var change) => SetValue(

@@ -12,9 +12,15 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
 
     public BackupInfo Describe(long size) => new()
     {
-        Cluster = Cluster.Name, ClusterIdentity = Log.Configuration.Metadata.Identity, Node = Node.Value, CreatedAt = CreatedAt,
-        LastIndex = Log.LastIndex.Value, LastTerm = Log.Last.Term.Value, FileBytes = size,
-        LibraryLevel = Log.Configuration.Metadata.LibraryLevel, FeatureLevel = Log.Configuration.Metadata.FeatureLevel,
+        Cluster = Cluster.Name,
+        ClusterIdentity = Log.Configuration.Metadata.Identity,
+        Node = Node.Value,
+        CreatedAt = CreatedAt,
+        LastIndex = Log.LastIndex.Value,
+        LastTerm = Log.Last.Term.Value,
+        FileBytes = size,
+        LibraryLevel = Log.Configuration.Metadata.LibraryLevel,
+        FeatureLevel = Log.Configuration.Metadata.FeatureLevel,
         MayBeStale = MayBeStale,
     };
 

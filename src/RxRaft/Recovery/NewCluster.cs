@@ -57,12 +57,12 @@ internal static class NewCluster
         {
             Metadata = metadata with
             {
-                FeatureLevel = configuration.Metadata.FeatureLevel,
-                Parts        = configuration.Metadata.Parts,
-                Pauses       = configuration.Metadata.Pauses,
-                RestoreIndex = configuration.Metadata.RestoreIndex,
-                IsClone      = configuration.Metadata.IsClone,
-                RestoreTerm  = position.Term,
+                FeatureLevel  = configuration.Metadata.FeatureLevel,
+                StateMachines = configuration.Metadata.StateMachines,
+                Pauses        = configuration.Metadata.Pauses,
+                RestoreIndex  = configuration.Metadata.RestoreIndex,
+                IsClone       = configuration.Metadata.IsClone,
+                RestoreTerm   = position.Term,
             },
         };
     }

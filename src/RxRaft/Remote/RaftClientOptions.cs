@@ -3,7 +3,7 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Where a <see cref="RaftClient{TState, TCommand, TResult}"/> finds its cluster, and how long it waits.</summary>
+/// <summary>Where a <see cref="RaftClient"/> finds its cluster, and how long it waits.</summary>
 /// <remarks>For <c>AddRaftClient</c> and <c>RaftClient.Connect</c>. A client reads them once, when it is created.</remarks>
 public sealed record RaftClientOptions
 {
@@ -53,9 +53,6 @@ public sealed record RaftClientOptions
 
     /// <summary>Gets the name of a stream, and the exception of its observer. A host logs them.</summary>
     internal Action<string, Exception> OnObserverFailed { get; init; } = ObserverGuard.WriteToStandardError;
-
-    /// <summary>Gets each query and filter of the main state machine, on the caller's thread, before it is sent.</summary>
-    internal Action<RaftQuery>? OnQuery { get; init; }
 
     /// <summary>Whether a host starts a voter for this client in its own process, whatever the other options say.</summary>
     internal bool UsesLocalVoter { get; set; }

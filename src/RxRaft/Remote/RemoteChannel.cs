@@ -6,10 +6,10 @@ using RxRaft.Wire;
 namespace RxRaft;
 
 /// <summary>Carries the attempts of a remote client's commands to the best node.</summary>
-internal sealed class RemoteChannel<TState, TCommand, TResult>(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
-    : ICommandChannel<TCommand, TResult>
+internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<TState> stateMachine)
+    : ICommandChannel<ICommand<TState>, RaftResult>
 {
-    private readonly Func<Reply, TResult> decodeResult = reply => stateMachine.ResultSerializer.ReadAnswer(reply.Value.Value_.Memory);
+    private readonly Func<Reply, RaftResult> decodeResult = reply => stateMachine.ResultSerializer.ReadAnswer(reply.Value.Value_.Memory);
 
     public IRequestChannel Requests => sender;
 
@@ -21,7 +21,7 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(RequestSender sen
     private MonotonicTime Now => sender.Pool.Loop.Time;
 
     /// <remarks>The node that receives the command checks whether its feature level is active.</remarks>
-    public PreparedCommand Prepare(TCommand command, string? idempotencyKey)
+    public PreparedCommand Prepare(ICommand<TState> command, string? idempotencyKey)
     {
         var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
         return new(bytes.Memory, PreparedCommand.GetFeatureLevel(stateMachine, command))
@@ -52,7 +52,7 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(RequestSender sen
         return caller.Task;
     }
 
-    public void Send(ClientCommand<TResult> command)
+    public void Send(ClientCommand<RaftResult> command)
     {
         var message = new Command
         {

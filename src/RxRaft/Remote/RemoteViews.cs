@@ -14,7 +14,8 @@ internal static class RemoteViews
         ? view.Build([view.ReadResult(0, value.Value_.Memory)])
         : view.Build([.. view.Calls.Select((_, position) => view.ReadResult(position, value.View.Results[position].Memory))]);
 
-    private static Query Encode(QueryCall call) => new() { Name = call.Name, Argument = UnsafeByteOperations.UnsafeWrap(call.Argument) };
+    public static Query Encode(this QueryCall call) =>
+        new() { Name = call.Name, Argument = UnsafeByteOperations.UnsafeWrap(call.Argument) };
 }
 
 /// <summary>The values of a view until the client is disposed. Each node begins with a linearizable read, so none goes back.</summary>
@@ -28,7 +29,7 @@ internal sealed class RemoteObservable<TState, T>(
     protected override DeliveryRules<ViewUpdate<ByteString>> Rules => AtOnce;
 
     protected override Either<RequestOutcome.Rejected, IObservation> Start(IObserver<ViewUpdate<ByteString>> updates) =>
-        Right(observations.Start(new() { Observe = View.Encode(), Part = sender.Part }, updates));
+        Right(observations.Start(new() { Observe = View.Encode(), StateMachine = sender.StateMachine }, updates));
 
     protected override object GetFingerprint(ByteString value) => value;
 

@@ -16,8 +16,8 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
     private volatile string? lastCause;
     private volatile bool hasUncheckedAnswer;
 
-    /// <summary>The part that all requests are for; null for the main state machine.</summary>
-    public Part? Part { get; init; }
+    /// <summary>The state machine that all requests are for; null for the main one.</summary>
+    public StateMachine? StateMachine { get; init; }
 
     public RaftClientOptions Options => options;
 
@@ -45,7 +45,7 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
     private MonotonicTime Now => pool.Loop.Time;
 
     /// <summary>Returns a sender that uses the connections of this one, and ends with it.</summary>
-    public RequestSender ForPart(Part part) => new(options, version, pool) { Part = part };
+    public RequestSender ForStateMachine(StateMachine machine) => new(options, version, pool) { StateMachine = machine };
 
     public void CheckIdentity(ulong identity)
     {
@@ -96,7 +96,7 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
     /// <param name="caller">Has the deadline and the token, and gets one call of <c>OnOutcome</c> or <c>OnFailure</c>.</param>
     public void Send<T>(Request request, Func<Reply, T> decode, PendingRequest<T> caller)
     {
-        request.Part = Part;
+        request.StateMachine = StateMachine;
         var route = pool.Route;
         if (route.Connection is not null) new Attempt<T>(this, route, request, decode, caller).Start();
         else caller.OnOutcome(new RequestOutcome<T>.NotLeader(Leader: default));
@@ -140,7 +140,7 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
     }
 
     public string DescribeUnreadable(string subject, Exception failure) => $"this client cannot read {subject}, and may be too old for it "
-        + TextFormat.Invariant($"(its MaxFeatureLevel is {Part?.MaxFeatureLevel ?? version.MaxFeatureLevel}): {failure.Message}");
+        + TextFormat.Invariant($"(its MaxFeatureLevel is {StateMachine?.MaxFeatureLevel ?? version.MaxFeatureLevel}): {failure.Message}");
 
     private RequestOutcome<T> Decode<T>(Request request, Reply reply, Func<Reply, T> decode)
     {

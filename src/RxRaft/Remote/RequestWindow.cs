@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <summary>Holds back the requests of a connection for which its node has no <see cref="Credits"/>. Not thread-safe.</summary>
 /// <remarks>
 /// Without it the node would stop reading, and a renewal would wait in TCP behind all earlier commands. Here the sessions take turns, so
-/// a batch of commands also delays neither the commands of a part nor reads.
+/// a batch of commands also delays neither the commands of another state machine nor reads.
 /// </remarks>
 /// <param name="isAwaited">Whether a caller still waits for the request with an id.</param>
 internal sealed class RequestWindow(Func<ulong, bool> isAwaited)
@@ -16,7 +16,7 @@ internal sealed class RequestWindow(Func<ulong, bool> isAwaited)
     /// <summary>An abandoned command may never get a reply. So its credits are returned after this time without any reply.</summary>
     private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(30);
 
-    private readonly FairQueue<(string? Part, ulong Session), (Request Request, int Cost)> waiting =
+    private readonly FairQueue<(string? MachineName, ulong Session), (Request Request, int Cost)> waiting =
         new(held => isAwaited(held.Request.Id));
     private readonly Dictionary<ulong, int> costs = [];
     private int inUse;
@@ -29,7 +29,7 @@ internal sealed class RequestWindow(Func<ulong, bool> isAwaited)
     {
         if (waiting.IsEmpty && TryUseCredits(request, cost)) return true;
 
-        waiting.Enqueue((request.Part?.Name, request.Command?.Session?.Id ?? 0), (request, cost));
+        waiting.Enqueue((request.StateMachine?.Name, request.Command?.Session?.Id ?? 0), (request, cost));
         return false;
     }
 

@@ -88,22 +88,22 @@ internal sealed class ClientRequests : IRequestChannel
     public void ProcessQueue() => threads.OnRequestQueued();
 
     /// <summary>Submits one attempt to open a session, and waits for its outcome.</summary>
-    /// <param name="part">The state machine that the session is for.</param>
+    /// <param name="machineName">The state machine that the session is for.</param>
     public async Task<RequestOutcome<SessionId>> OpenSession(
-        string part, bool isOrdered, Deadline deadline, CancellationToken cancellationToken)
+        string machineName, bool isOrdered, Deadline deadline, CancellationToken cancellationToken)
     {
-        // Only a node that is current can tell that a part is not active.
-        if (node.State.CommittedMetadata.FindPartNumber(part).IsNone
+        // Only a node that is current can tell that a state machine is not active.
+        if (node.State.CommittedMetadata.FindMachineNumber(machineName).IsNone
             && await Confirm(deadline, cancellationToken).ContinueInline() is { HasResult: false } failed)
             return failed.Map(_ => SessionId.None);
-        if (node.State.CommittedMetadata.FindPartNumber(part).Case is not int partNumber)
+        if (node.State.CommittedMetadata.FindMachineNumber(machineName).Case is not int machineNumber)
         {
-            report(new Input.PartRequested(part));
-            return RequestOutcome<SessionId>.From(UpgradeText.RefuseInactivePart(node.State, part));
+            report(new Input.StateMachineRequested(machineName));
+            return RequestOutcome<SessionId>.From(UpgradeText.RefuseInactiveMachine(node.State, machineName));
         }
 
         var settings = node.State.Options;
-        var payload = new Payload.OpenSession(Ids.Next(partNumber), settings.Limits.MaxSessions)
+        var payload = new Payload.OpenSession(Ids.Next(machineNumber), settings.Limits.MaxSessions)
         {
             IsOrdered = isOrdered,
             Lifetime = settings.SessionLifetime,

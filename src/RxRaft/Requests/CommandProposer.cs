@@ -19,9 +19,6 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     private volatile ClientSession? session;
     private (Task<RequestOutcome<ClientSession>> Attempt, Deadline Deadline)? opening;
 
-    /// <summary>Selects the result as it is.</summary>
-    public static Func<Type, TResult, TResult> WholeResult { get; } = static (_, result) => result;
-
     /// <summary>Proposes a command, and returns what a function selects of its result.</summary>
     /// <param name="select">Also gets the class of the command. It may throw only an <see cref="ArgumentException"/>.</param>
     /// <param name="onTimeout">With null, the first timeout ends the call.</param>

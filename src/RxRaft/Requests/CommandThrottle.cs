@@ -4,10 +4,10 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Limits the backlog by time: a node has only as many commands of each part in the log as <see cref="ApplyCapacity"/>.</summary>
+/// <summary>Limits the backlog by time: a node has at most <see cref="ApplyCapacity"/> commands per state machine in the log.</summary>
 /// <remarks>
 /// <para>
-/// The log has a fixed order. So the other commands wait here, where the sessions take turns, and other parts need not wait.
+/// The log has a fixed order. So the other commands wait here, where the sessions take turns, and other state machines need not wait.
 /// A command that times out here costs the cluster nothing. Rejecting it instead would only make its caller send it again.
 /// </para>
 /// <para>
@@ -17,8 +17,8 @@ namespace RxRaft;
 /// </remarks>
 internal sealed class CommandThrottle
 {
-    private readonly PartWindow?[] windows = new PartWindow[byte.MaxValue + 1];
-    private readonly List<PartWindow> waitingWindows = [];
+    private readonly MachineWindow?[] windows = new MachineWindow[byte.MaxValue + 1];
+    private readonly List<MachineWindow> waitingWindows = [];
     private readonly Queue<Batch> forwarded = [];
     private readonly Queue<(Batch Batch, LogIndex End)> inLog = [];
     private ApplyCapacity capacity = new();
@@ -99,10 +99,10 @@ internal sealed class CommandThrottle
     /// <remarks>A node that has stopped applying rejects all commands, so none needs to wait.</remarks>
     private static bool HasEnded(LogIndex end, NodeState state) => state.LastApplied >= end || state.HasAlarm(AlarmKind.ApplyStopped);
 
-    private PartWindow GetWindow(SessionId session) =>
-        windows[session.PartNumber] ?? LazyInitializer.EnsureInitialized(ref windows[session.PartNumber], static () => new());
+    private MachineWindow GetWindow(SessionId session) =>
+        windows[session.MachineNumber] ?? LazyInitializer.EnsureInitialized(ref windows[session.MachineNumber], static () => new());
 
-    /// <summary>Adds a batch for each run of commands of one part.</summary>
+    /// <summary>Adds a batch for each run of commands of one state machine.</summary>
     private void AddBatches(Seq<Proposal> proposals)
     {
         Batch batch = default;
@@ -119,12 +119,12 @@ internal sealed class CommandThrottle
     }
 
     /// <param name="Last">The request of its last proposal. All are forwarded in one message.</param>
-    private readonly record struct Batch(PartWindow Window, RequestId Last, int Count);
+    private readonly record struct Batch(MachineWindow Window, RequestId Last, int Count);
 
     private readonly record struct WaitingCommand(Payload.Command Command, IPendingRequest Attempt, PendingRequests Pending);
 
-    /// <summary>The commands of one part.</summary>
-    private sealed class PartWindow
+    /// <summary>The commands of one state machine.</summary>
+    private sealed class MachineWindow
     {
         private long ended;
 

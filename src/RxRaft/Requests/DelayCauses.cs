@@ -8,7 +8,7 @@ internal static class DelayCauses
     /// <param name="timeWithoutLeader">The time since the node last was the leader, or received a message from one.</param>
     public static string Describe(NodeState state, TimeSpan timeWithoutLeader) => string.Join("; ",
         (state.LeaderId.Case is NodeId leader ? DescribeWithLeader(state, leader) : DescribeWithoutLeader(state, timeWithoutLeader))
-            .Cons(state.Alarms.Map(alarm => alarm.DescribeForClients()).ConcatStrict(DescribePendingParts(state))));
+            .Cons(state.Alarms.Map(alarm => alarm.DescribeForClients()).ConcatStrict(DescribePendingMachines(state))));
 
     /// <summary>Says why commands fail or wait although the node has a leader; null if it knows no cause that lasts.</summary>
     /// <remarks>The texts are constants, because this runs for each state.</remarks>
@@ -26,9 +26,10 @@ internal static class DelayCauses
     public static bool IsAcceptedMember(NodeState state) =>
         state.Configuration.IsVoter(state.Self) ? state.IsVoter : state.Configuration.MemberSet.Contains(state.Self);
 
-    private static Seq<string> DescribePendingParts(NodeState state) => toSeq(state.Identity.Info.Parts)
-        .Filter(part => part.IsRequested && state.LeaderId.IsSome && state.Configuration.Metadata.FindPartNumber(part.Name).IsNone)
-        .Map(part => UpgradeText.DescribeInactivePart(part.Name));
+    private static Seq<string> DescribePendingMachines(NodeState state) => toSeq(state.Identity.Info.StateMachines)
+        .Filter(machine => machine.IsRequested && state.LeaderId.IsSome
+            && state.Configuration.Metadata.FindMachineNumber(machine.Name).IsNone)
+        .Map(machine => UpgradeText.DescribeInactiveMachine(machine.Name));
 
     private static string DescribeWithoutLeader(NodeState state, TimeSpan duration)
     {

@@ -6,10 +6,10 @@ namespace RxRaft;
 /// <summary>Carries the attempts of callers in this process to their node.</summary>
 /// <param name="getElapsedTime">Returns the <see cref="ApplyContext.ElapsedTime"/> of the last entry that the node has applied.</param>
 /// <param name="getKeyCapacity">Returns how many idempotency keys fit into the memory.</param>
-internal sealed class LocalChannel<TState, TCommand, TResult>(
-    LocalNodeView node, ClientRequests requests, IStateMachine<TState, TCommand, TResult> stateMachine, Func<TimeSpan> getElapsedTime,
-    Func<int> getKeyCapacity, ShortageGate<TResult> gate, string part)
-    : ICommandChannel<TCommand, TResult>
+internal sealed class LocalChannel<TState>(
+    LocalNodeView node, ClientRequests requests, IStateMachine<TState> stateMachine, Func<TimeSpan> getElapsedTime,
+    Func<int> getKeyCapacity, ShortageGate<RaftResult> gate, string machineName)
+    : ICommandChannel<ICommand<TState>, RaftResult>
 {
     public IRequestChannel Requests => requests;
 
@@ -19,7 +19,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
     /// <remarks>The time of the last step.</remarks>
     public MonotonicTime CoarseTime => node.State.Now;
 
-    public PreparedCommand Prepare(TCommand command, string? idempotencyKey)
+    public PreparedCommand Prepare(ICommand<TState> command, string? idempotencyKey)
     {
         var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue);
 
@@ -31,7 +31,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
 
     public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, Deadline deadline, CancellationToken cancellationToken)
     {
-        var outcome = await requests.OpenSession(part, isOrdered, deadline, cancellationToken).ContinueInline();
+        var outcome = await requests.OpenSession(machineName, isOrdered, deadline, cancellationToken).ContinueInline();
         return outcome.Map(id => new ClientSession(id, node.State.Options.SessionLifetime, CoarseTime));
     }
 
@@ -39,25 +39,25 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
         Payload.ClaimStream claim, ulong clusterIdentity, Deadline deadline, CancellationToken cancellationToken) =>
         requests.ClaimStream(claim, deadline, cancellationToken);
 
-    public void Send(ClientCommand<TResult> command)
+    public void Send(ClientCommand<RaftResult> command)
     {
         if (gate.TryEnd(command, command.Prepared.IsEssential, command.Prepared.Key?.Text, requests)) return;
 
-        if (command.Session is null) command.OnOutcome(new RequestOutcome<TResult>.NotLeader(None));
-        else if (command.Prepared.FindMissingLevel(node.State, part) is null) Submit(command);
+        if (command.Session is null) command.OnOutcome(new RequestOutcome<RaftResult>.NotLeader(None));
+        else if (command.Prepared.FindMissingLevel(node.State, machineName) is null) Submit(command);
         else CheckLevelAndSubmit(command);
     }
 
-    private void Submit(ClientCommand<TResult> command) => requests.Propose(command, command.Prepared.Key is var (text, callStart)
+    private void Submit(ClientCommand<RaftResult> command) => requests.Propose(command, command.Prepared.Key is var (text, callStart)
         ? PreparedCommand.CreateKey(text, node.State.Options, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)
         : null);
 
     /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>
-    private void CheckLevelAndSubmit(ClientCommand<TResult> command) =>
+    private void CheckLevelAndSubmit(ClientCommand<RaftResult> command) =>
         command.ContinueAfter(requests.Confirm(command.Deadline, command.CancellationToken), read =>
         {
             if (read is not RequestOutcome<bool>.Applied) command.EndUnsent(read);
-            else if (command.Prepared.FindMissingLevel(node.State, part) is not { } reason) Submit(command);
-            else command.OnOutcome(new RequestOutcome<TResult>.Rejected(RejectionCause.UnsupportedFeatureLevel, reason));
+            else if (command.Prepared.FindMissingLevel(node.State, machineName) is not { } reason) Submit(command);
+            else command.OnOutcome(new RequestOutcome<RaftResult>.Rejected(RejectionCause.UnsupportedFeatureLevel, reason));
         });
 }

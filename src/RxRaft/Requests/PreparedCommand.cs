@@ -19,18 +19,18 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>Serializes a command into the memory of a queue, but does not add it to that queue.</summary>
     /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
     /// <param name="source">The bytes from which this node has read the command, if any. They must never change.</param>
-    public static PreparedCommand Create<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue, ReadOnlyMemory<byte> source = default)
+    public static PreparedCommand Create<TState>(
+        IStateMachine<TState> stateMachine, ICommand<TState> command, RequestQueue queue, ReadOnlyMemory<byte> source = default)
     {
         var bytes = Serialize(stateMachine.CommandSerializer, command, queue, source);
-        return new(bytes, GetFeatureLevel(stateMachine, command)) { IsEssential = stateMachine.FreesMemory(command) };
+        return new(bytes, GetFeatureLevel(stateMachine, command)) { IsEssential = stateMachine.IsEssential(command) };
     }
 
     /// <summary>Returns the level that a command needs, according to the program that has created or read it.</summary>
     /// <exception cref="InvalidOperationException">That program does not support the level.</exception>
-    public static int GetFeatureLevel<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command)
+    public static int GetFeatureLevel<TState>(IStateMachine<TState> stateMachine, ICommand<TState> command)
     {
-        var level = Math.Max(stateMachine.MinFeatureLevel, stateMachine.GetFeatureLevel(command));
+        var level = Math.Max(stateMachine.MinFeatureLevel, stateMachine.GetNeededLevel(command));
         return level <= stateMachine.MaxFeatureLevel
             ? level
             : throw new InvalidOperationException(
@@ -53,9 +53,9 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     public static UInt128 Hash(string text) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
     /// <summary>Says why the cluster cannot take the command yet; null if it can. Committed levels never fall, so null is final.</summary>
-    public string? FindMissingLevel(NodeState state, string part) =>
-        FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.GetFeatureLevel(part)
-            ? UpgradeText.DescribeInactiveLevel(state, FeatureLevel, part)
+    public string? FindMissingLevel(NodeState state, string machineName) =>
+        FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.GetFeatureLevel(machineName)
+            ? UpgradeText.DescribeInactiveLevel(state, FeatureLevel, machineName)
             : null;
 
     /// <exception cref="ArgumentException">The serializer has thrown the inner exception.</exception>

@@ -10,12 +10,12 @@ internal sealed class RequestIdGenerator(ulong startId)
     private readonly System.Threading.Lock gate = new();
     private Randomness random = new(startId);
 
-    public RequestId Next(int partNumber = 0)
+    public RequestId Next(int machineNumber = 0)
     {
         lock (gate)
         {
             (var bits, random) = random.Next();
-            return new RequestId(SessionId.Create(partNumber, LogIndex.Zero), bits);
+            return new RequestId(SessionId.Create(machineNumber, LogIndex.Zero), bits);
         }
     }
 }

@@ -35,13 +35,14 @@ internal static class NodeBoot
     }
 
     /// <summary>Creates the node's first transition.</summary>
-    public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId, IReadOnlyList<PartSupport> parts)
+    public static Transition Boot(
+        RaftNodeOptions options, PersistentState recovered, ulong startId, IReadOnlyList<StateMachineSupport> machines)
     {
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
         var minTerm = options.Protocol.MinTerm ?? options.Time.DefaultMinTerm;
         var settings = options.Protocol with { MinTerm = minTerm };
         return Raft.Boot(
             options.Id, members, settings, recovered, startId, options.Transport.Address.Case as string,
-            options.Simulation.MaxLibraryLevel, parts);
+            options.Simulation.MaxLibraryLevel, machines);
     }
 }

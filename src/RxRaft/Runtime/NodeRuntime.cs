@@ -24,9 +24,9 @@ internal sealed class NodeRuntime : IDisposable
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <param name="options">The options as the user gave them.</param>
-    /// <param name="parts">All state machines of the node.</param>
+    /// <param name="machines">All state machines of the node.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
-    public NodeRuntime(RaftNodeOptions options, IReadOnlyList<PartSupport> parts)
+    public NodeRuntime(RaftNodeOptions options, IReadOnlyList<StateMachineSupport> machines)
     {
         NodeOptionsValidation.Validate(options);
         options = NodeBoot.WithDefaults(options);
@@ -34,7 +34,7 @@ internal sealed class NodeRuntime : IDisposable
         (options.Storage as InMemoryStorage)?.SetOwner(options.Id);
         var recovered = options.Storage.Recover();
         var startId = NodeBoot.DrawStartId(options, recovered);
-        var boot = NodeBoot.Boot(options, recovered, startId, parts);
+        var boot = NodeBoot.Boot(options, recovered, startId, machines);
 
         var queue = new RequestQueue(options.Protocol.Limits);
         Threads = NodeThreads.Create(options, queue);

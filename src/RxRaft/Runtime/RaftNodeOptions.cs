@@ -16,15 +16,11 @@ public sealed record RaftNodeOptions : CommonNodeOptions
     public required IStorage Storage { get; init; }
 
     /// <summary>
-    /// The members of the cluster, including this node; required by <see cref="RaftNode.Start(RaftNodeOptions)"/>. If all of them answer,
+    /// The members of the cluster, including this node; required by <see cref="RaftNode.Start"/>. If all of them answer,
     /// have blank storage and list the same members, they bootstrap a new cluster. If some already belong to a cluster, its leader adds
     /// this node, unless it was removed before. The list never removes a member.
     /// </summary>
     public ClusterConfiguration? InitialConfiguration { get; init; }
-
-    /// <summary>Further state machines in the same log: at most 16, in any order. By default none.</summary>
-    /// <remarks>Use one with <c>GetPart</c>. A node must have every part that was ever active in its cluster.</remarks>
-    public IReadOnlyList<RaftPart> Parts { get; init; } = [];
 
     /// <summary>
     /// Runs the node's steps. By default the threads that deliver the inputs run them, one at a time. A virtual-time scheduler also
@@ -34,6 +30,8 @@ public sealed record RaftNodeOptions : CommonNodeOptions
 
     /// <summary>Records every step for a replay; by default none. The caller disposes it, after the node.</summary>
     public Journal? Journal { get; init; }
+
+    internal IReadOnlyList<RaftStateMachine> StateMachines { get; init; } = [];
 
     /// <summary><see cref="CommonNodeOptions.CheckDeterminism"/> with its default.</summary>
     internal bool IsDeterminismChecked => CheckDeterminism ?? "Development".Equals(

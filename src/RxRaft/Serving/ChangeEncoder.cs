@@ -12,7 +12,7 @@ internal sealed class ChangeEncoder<TResult>(ISerializer<TResult> serializer, in
     public ChangeRecord Encode(FeedPosition position, AppliedCommand<TResult> applied)
     {
         if (!results.TryGet(position, out var result)) result = results.Add(position, EncodeResult(applied.Result));
-        return new(applied.Index, applied.Bytes, result.Bytes, result.IsLost);
+        return new(applied.Index, applied.Bytes, result.Bytes, result.IsLost, applied.UtcTicks);
     }
 
     private Encoded EncodeResult(TResult result)

@@ -170,7 +170,7 @@ internal sealed class ClientConnection : IDisposable
     {
         if (request.Ping is not null) return new(handler, client, access);
 
-        var name = request.Part?.Name ?? PartLevel.Main;
+        var name = request.StateMachine?.Name ?? StateMachineLevel.Main;
         var found = handler.GetHandler(name);
         if (found.Case is not IRequestHandler own)
         {
@@ -185,8 +185,8 @@ internal sealed class ClientConnection : IDisposable
             return null;
         }
 
-        var version = request.Part is { } part
-            ? client with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel }
+        var version = request.StateMachine is { } machine
+            ? client with { MinFeatureLevel = machine.MinFeatureLevel, MaxFeatureLevel = machine.MaxFeatureLevel }
             : client;
         return new(own, version, access);
     }

@@ -18,7 +18,7 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
     private const int BytesPerObserver = 1 << 10, BytesPerSubscriber = 16 << 10;
 
     private readonly Dictionary<ulong, Entry> entries = [];
-    private readonly Dictionary<IRequestHandler, PartUsage> usages = [];
+    private readonly Dictionary<IRequestHandler, MachineUsage> usages = [];
     private readonly MessageLane<QueuedReply> feeds = createLane();
     private readonly UnsentValues unsentValues = new();
     private int feedCount;
@@ -79,7 +79,7 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
             new(RejectionCause.TooManySubscribers, $"a client may have {limit}: dispose of unused ones, or use several clients");
     }
 
-    private Either<Rejected, IDisposable> Start(RequestScope scope, Request request, PartUsage usage, int bytes)
+    private Either<Rejected, IDisposable> Start(RequestScope scope, Request request, MachineUsage usage, int bytes)
     {
         if (request.Observe is { } query)
         {
@@ -100,10 +100,10 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
         Share Weigh(int unit) => scope.Access.Share with { Amount = 1 + bytes / unit };
     }
 
-    private readonly record struct Entry(IDisposable Sender, PartUsage Usage, int Bytes);
+    private readonly record struct Entry(IDisposable Sender, MachineUsage Usage, int Bytes);
 
-    /// <summary>What each state machine has for itself, so that the observers of the application hold up no other part.</summary>
-    private sealed class PartUsage
+    /// <summary>Kept separately for each state machine, so that the observers of one do not delay those of another.</summary>
+    private sealed class MachineUsage
     {
         /// <summary>By the names of the queries, so that many values of one do not delay those of another.</summary>
         public Dictionary<string, MessageLane<QueuedReply>> Lanes { get; } = [];

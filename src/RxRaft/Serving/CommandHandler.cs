@@ -6,13 +6,12 @@ using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 namespace RxRaft;
 
 /// <summary>Makes single attempts of the commands, sessions and claims of remote clients. Thread-safe.</summary>
-internal sealed class CommandHandler<TState, TCommand, TResult>(
-    RaftNode<TState, TCommand, TResult> node, ServedMachine<TState, TCommand, TResult> machine)
+internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, ServedMachine<TState> machine)
 {
-    private readonly CommandAdmission<TCommand>? admit = machine.Definition?.Admit;
+    private readonly CommandAdmission<TState>? admit = node.Definition.Admit;
 
     /// <summary>One delegate for all commands.</summary>
-    private Func<RequestOutcome<TResult>, Reply> CreateReply =>
+    private Func<RequestOutcome<RaftResult>, Reply> CreateReply =>
         field ??= outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : machine.CreateFailure(outcome);
 
     /// <inheritdoc cref="IRequestHandler.EnqueueAsync"/>
@@ -32,7 +31,7 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
         }
 
         var prepared = (PreparedCommand)accepted;
-        if (!IsOwn(command.Session) || prepared.FindMissingLevel(node.State, node.Part) is not null)
+        if (!IsOwn(command.Session) || prepared.FindMissingLevel(node.State, node.MachineName) is not null)
             return CheckAgainAndEnqueueAsync(command, prepared, target, cancellationToken);
 
         Enqueue(command, prepared, target, cancellationToken);
@@ -41,7 +40,7 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
 
     public async Task<Func<Reply>> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
     {
-        var outcome = await machine.Requests.OpenSession(node.Part, isOrdered, machine.Requests.CreateDeadline(), cancellationToken)
+        var outcome = await machine.Requests.OpenSession(node.MachineName, isOrdered, machine.Requests.CreateDeadline(), cancellationToken)
             .ContinueInline();
         var lifetime = (uint)node.State.Options.SessionLifetime.TotalMilliseconds;
         return () => outcome is RequestOutcome<SessionId>.Applied(var id)
@@ -112,7 +111,7 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
             {
                 if (admitted.IsLeft) return (Rejected)admitted;
 
-                value = (TCommand)admitted;
+                value = (ICommand<TState>)admitted.Case;
             }
 
             var prepared = PreparedCommand.Create(node.StateMachine, value, machine.Requests.Queue, source: command.Command_.Memory);
@@ -133,8 +132,8 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
     private bool IsOwn(Session session)
     {
         var id = new SessionId(session.Id);
-        var ownNumber = node.State.CommittedMetadata.FindPartNumber(node.Part).IfNone(-1);
-        return session.ClusterIdentity == machine.ClusterIdentity && id.PartNumber == ownNumber && id.OpenedAt != LogIndex.Zero;
+        var ownNumber = node.State.CommittedMetadata.FindMachineNumber(node.MachineName).IfNone(-1);
+        return session.ClusterIdentity == machine.ClusterIdentity && id.MachineNumber == ownNumber && id.OpenedAt != LogIndex.Zero;
     }
 
     /// <summary>Checks after a linearizable read, because this node may not know the cluster's identity or feature level yet.</summary>
@@ -145,7 +144,7 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
         if (read is RequestOutcome<bool>.Unknown) target.Send(() => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" });
         else if (read is not RequestOutcome<bool>.Applied) target.Send(() => machine.CreateFailure(read));
         else if (!IsOwn(command.Session)) target.Send(() => new() { SessionExpired = new() });
-        else if (prepared.FindMissingLevel(node.State, node.Part) is { } reason)
+        else if (prepared.FindMissingLevel(node.State, node.MachineName) is { } reason)
             target.Reject(new(RejectionCause.UnsupportedFeatureLevel, reason));
         else Enqueue(command, prepared, target, cancellationToken);
         machine.Requests.ProcessQueue();
@@ -163,7 +162,7 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
         IdempotencyKey? key = command.Key is { } sent
             ? PreparedCommand.CreateKey(sent.Text, node.State.Options, node.KeyCapacity, new(sent.KnownTime), new(sent.CallAge))
             : null;
-        var attempt = new RemoteCommand<TResult>(request, target, CreateReply)
+        var attempt = new RemoteCommand<RaftResult>(request, target, CreateReply)
         {
             Deadline = machine.Requests.CreateDeadline(),
             CancellationToken = cancellationToken,
@@ -178,7 +177,7 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
     /// <summary>Serves a client that could open no session because of a shortage.</summary>
     private void AnswerFromKey(string key, ReplyTarget target, CancellationToken cancellationToken)
     {
-        var attempt = new RemoteCommand<TResult>(request: default, target, CreateReply)
+        var attempt = new RemoteCommand<RaftResult>(request: default, target, CreateReply)
         {
             Deadline = machine.Requests.CreateDeadline(),
             CancellationToken = cancellationToken,
@@ -187,7 +186,7 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
             target.Send(() => new() { Retry = $"{node.Id} has room for a session: open one first" });
     }
 
-    private Reply CreateResult(TResult result)
+    private Reply CreateResult(RaftResult result)
     {
         try
         {

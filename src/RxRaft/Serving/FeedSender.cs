@@ -23,15 +23,15 @@ internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder S
 }
 
 /// <summary>What all subscriptions of a node share.</summary>
-internal sealed record FeedSource<TState, TCommand, TResult>(
-    NodeFeed<TState, TCommand, TResult> Feed, ISerializer<TState> StateSerializer, ChangeEncoder<TResult> Encoder, int MaxFrameBytes);
+internal sealed record FeedSource<TState>(
+    NodeFeed<TState> Feed, ISerializer<TState> StateSerializer, ChangeEncoder<RaftResult> Encoder, int MaxFrameBytes);
 
 /// <inheritdoc cref="IFeedSender"/>
 /// <remarks>
 /// It takes turns with the other subscriptions of its connection, and reads the window only in its turn, while it has credit. So a slow
 /// subscriber needs no queue at the node. It has at most one turn queued, which keeps its replies in order and its fields to one thread.
 /// </remarks>
-internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
+internal sealed class FeedSender<TState> : IFeedSender
 {
     private const int MaxMessageBytes = 64 << 10;
     private const int MaxStateFragmentBytes = 256 << 10;
@@ -39,9 +39,9 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
     /// <summary>While a filter skips commands, the client gets the position this often. It leaves a node that is silent.</summary>
     private static readonly TimeSpan ProgressInterval = FeedConfirmations.Interval / 2;
 
-    private readonly FeedSource<TState, TCommand, TResult> source;
+    private readonly FeedSource<TState> source;
     private readonly FeedOutput output;
-    private readonly FeedReader<TState, TCommand, TResult> reader;
+    private readonly FeedReader<TState> reader;
     private readonly Func<RequestOutcome.Rejected?> findRejection;
     private FeedMessage? message;       // null between two messages
     private ReadOnlyMemory<byte> unsent;
@@ -57,8 +57,8 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
     /// <param name="filter">Null for the whole feed.</param>
     /// <param name="findRejection">Checks the client's version. The feature level may rise during a subscription.</param>
     public FeedSender(
-        FeedSource<TState, TCommand, TResult> source, FeedOutput output, Subscription request,
-        BoundFilter<TState, TCommand, TResult>? filter, Func<RequestOutcome.Rejected?> findRejection)
+        FeedSource<TState> source, FeedOutput output, Subscription request,
+        BoundFilter<TState>? filter, Func<RequestOutcome.Rejected?> findRejection)
     {
         (this.source, this.output, this.findRejection) = (source, output, findRejection);
         allowsReset = request.AcceptsReset;
@@ -117,14 +117,14 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
         allowsReset = false;
         switch (current.Item)
         {
-            case FeedItem<TState, TCommand, TResult>.Reset { Cause: ResetCause.TooOld or ResetCause.OtherHistory } reset when !mayReset:
+            case FeedItem<TState>.Reset { Cause: ResetCause.TooOld or ResetCause.OtherHistory } reset when !mayReset:
                 return new() { ResetRequired = (int)reset.Cause };
 
-            case FeedItem<TState, TCommand, TResult>.Reset reset:
+            case FeedItem<TState>.Reset reset:
                 output.States.Add(() => EncodeState(reset));
                 return new() { Fragment = new() };      // so that the client does not take the wait for silence
 
-            case FeedItem<TState, TCommand, TResult>.CaughtUp:
+            case FeedItem<TState>.CaughtUp:
                 return Send(new() { Position = current.Position.ToWire(), CaughtUp = new() }, data: default);
 
             default:
@@ -157,7 +157,7 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
         return null;
     }
 
-    private int EncodeState(FeedItem<TState, TCommand, TResult>.Reset reset)
+    private int EncodeState(FeedItem<TState>.Reset reset)
     {
         if (isDisposed) return 0;
 

@@ -16,8 +16,8 @@ internal interface IRequestHandler
     /// <summary>Limits the <see cref="WaitingRequests"/> of this state machine only, so that its overload costs no other a lease.</summary>
     SharedLimit RequestLimit { get; }
 
-    /// <summary>Returns the handler of a part or of <see cref="PartLevel.Main"/>, at the same node.</summary>
-    Either<RequestOutcome.Rejected, IRequestHandler> GetHandler(string part);
+    /// <summary>Returns the handler of a state machine, also of <see cref="StateMachineLevel.Main"/>, at the same node.</summary>
+    Either<RequestOutcome.Rejected, IRequestHandler> GetHandler(string name);
 
     Reply GetStatus();
 

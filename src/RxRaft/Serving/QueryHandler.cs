@@ -11,10 +11,9 @@ using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 namespace RxRaft;
 
 /// <summary>Answers the reads, observations and subscriptions of remote clients. Thread-safe.</summary>
-internal sealed class QueryHandler<TState, TCommand, TResult>(
-    RaftNode<TState, TCommand, TResult> node, ServedMachine<TState, TCommand, TResult> machine)
+internal sealed class QueryHandler<TState>(StateMachineNode<TState> node, ServedMachine<TState> machine)
 {
-    private readonly FeedSource<TState, TCommand, TResult> feed = new(
+    private readonly FeedSource<TState> feed = new(
         node.Feed, node.StateMachine.StateSerializer,
         new(node.StateMachine.ResultSerializer, machine.MaxFrameBytes, node.State.Options.Limits.FeedLimit), machine.MaxFrameBytes);
 
@@ -44,7 +43,7 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
             : node.Queries.FindAll(GetCalls(query));
         return found.Bind(subscriptions =>
         {
-            var sender = new ValueSender<TState, TCommand, TResult>(machine, subscriptions, isView: query.View is not null, client, output);
+            var sender = new ValueSender<TState>(machine, subscriptions, isView: query.View is not null, client, output);
             var view = new LiveView(subscriptions, sender) { MaxFrameBytes = machine.MaxFrameBytes };
             return node.LiveQueries.Subscribe(view, output.Share, SharedRead).Map(IDisposable (observation) => observation);
         });
@@ -57,11 +56,11 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
 
         return request.Filter is { } query ? node.Queries.BindFilter(new(query.Name, query.Argument.Memory)).Bind(Start) : Start(null);
 
-        Either<Rejected, IFeedSender> Start(BoundFilter<TState, TCommand, TResult>? filter)
+        Either<Rejected, IFeedSender> Start(BoundFilter<TState>? filter)
         {
             try
             {
-                return new FeedSender<TState, TCommand, TResult>(feed, output, request, filter, () => machine.FindRejection(client));
+                return new FeedSender<TState>(feed, output, request, filter, () => machine.FindRejection(client));
             }
             catch (RaftRequestException failure) when (failure.Rejection is { } noRoom)
             {

@@ -10,25 +10,25 @@ using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 namespace RxRaft;
 
 /// <summary>Executes the requests of remote clients at one node. Only the client retries.</summary>
-internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandler
+internal sealed class RequestHandler<TState> : IRequestHandler
 {
-    private readonly RaftNode<TState, TCommand, TResult> node;
+    private readonly StateMachineNode<TState> node;
     private readonly Func<IReadOnlyDictionary<NodeId, string>> getAddresses;
     private readonly ServedStateMachines served;
-    private readonly ServedMachine<TState, TCommand, TResult> machine;
-    private readonly CommandHandler<TState, TCommand, TResult> commands;
-    private readonly QueryHandler<TState, TCommand, TResult> queries;
-    private readonly PartCall<TState>? answerCall;
+    private readonly ServedMachine<TState> machine;
+    private readonly CommandHandler<TState> commands;
+    private readonly QueryHandler<TState> queries;
+    private readonly StateCall<TState>? answerCall;
 
     public RequestHandler(
-        RaftNode<TState, TCommand, TResult> node, TcpTransportOptions options, Func<IReadOnlyDictionary<NodeId, string>> getAddresses,
+        StateMachineNode<TState> node, TcpTransportOptions options, Func<IReadOnlyDictionary<NodeId, string>> getAddresses,
         ServedStateMachines served)
     {
         (this.node, this.getAddresses, this.served) = (node, getAddresses, served);
         machine = new(node, options.MaxFrameBytes);
         commands = new(node, machine);
         queries = new(node, machine);
-        answerCall = machine.Definition?.Answer;
+        answerCall = node.Definition.Answer;
         RequestLimit = WaitingRequests.CreateLimit(node.State.Options.Limits);
 
         // The subscription ends with the node. It begins on demand, because the connections use only one of the handlers for it.
@@ -46,7 +46,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public SharedLimit RequestLimit { get; }
 
-    public Either<Rejected, IRequestHandler> GetHandler(string part) => served.Get(part);
+    public Either<Rejected, IRequestHandler> GetHandler(string name) => served.Get(name);
 
     public Reply GetStatus()
     {

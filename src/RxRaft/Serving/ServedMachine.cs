@@ -1,4 +1,3 @@
-using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Google.Protobuf;
@@ -8,21 +7,17 @@ using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 namespace RxRaft;
 
 /// <summary>What the commands and the queries of remote clients share: the check of versions, and the replies. Thread-safe.</summary>
-internal sealed class ServedMachine<TState, TCommand, TResult>(RaftNode<TState, TCommand, TResult> node, int maxFrameBytes)
+internal sealed class ServedMachine<TState>(StateMachineNode<TState> node, int maxFrameBytes)
 {
     public int MaxFrameBytes => maxFrameBytes;
-
-    /// <summary>Null for the main state machine.</summary>
-    public RaftPart<TState, TCommand, TResult>? Definition =>
-        node.Runtime.Options.Parts.FirstOrDefault(part => part.Name == node.Part) as RaftPart<TState, TCommand, TResult>;
 
     public ClientRequests Requests => node.Runtime.Clients.Internal;
 
     public ulong ClusterIdentity => node.State.Configuration.Metadata.Identity.Value;
 
-    /// <remarks>A part that is not active has its initial state, which is one of its lowest level.</remarks>
+    /// <remarks>A state machine that is not active has its initial state, which is one of its lowest level.</remarks>
     private int FeatureLevel =>
-        node.State.CommittedMetadata.GetFeatureLevel(node.Part) is > 0 and var level ? level : node.StateMachine.MinFeatureLevel;
+        node.State.CommittedMetadata.GetFeatureLevel(node.MachineName) is > 0 and var level ? level : node.StateMachine.MinFeatureLevel;
 
     public Rejected? FindRejection(ClientVersion client) => FindTooOld(client) ?? FindTooNew(client);
 

@@ -5,41 +5,49 @@ namespace RxRaft;
 
 /// <summary>Finds the state machine that a request of a remote client is for. Thread-safe, once it is started.</summary>
 internal sealed class ServedStateMachines(
-    RaftNode node, ClientAdmission clients, Func<IReadOnlyDictionary<NodeId, string>> getAddresses) : IPartVisitor<IRequestHandler>
+    RaftNode node, ClientAdmission clients, Func<IReadOnlyDictionary<NodeId, string>> getAddresses) : IStateMachineVisitor<IRequestHandler>
 {
     private readonly Dictionary<string, IRequestHandler> handlers = [];
 
-    public IRequestHandler Add<TState, TCommand, TResult>(RaftNode<TState, TCommand, TResult> view) =>
-        handlers[view.Part] = new RequestHandler<TState, TCommand, TResult>(view, clients.Options, getAddresses, this);
-
-    /// <summary>Adds the parts of the node, and accepts clients. There must be at least one state machine.</summary>
-    public void Start()
+    /// <summary>Accepts clients for some or all state machines of the node.</summary>
+    /// <exception cref="ArgumentException">There is none, or the permissions of a client name another.</exception>
+    public void Start(IEnumerable<RaftStateMachine> served)
     {
-        foreach (var part in node.Runtime.Options.Parts) part.Accept(this);
-        RequireKnownPartsInPermissions();
+        foreach (var machine in served) handlers.Add(machine.ProtocolName, machine.Accept(this));
+        if (handlers.Count == 0) throw new ArgumentException($"{node.Id} has no state machine that it could serve to clients: add one");
+
+        RequireKnownNamesInPermissions();
 
         // Any handler can do what concerns the whole node.
         var first = handlers.Values.First();
-        clients.FindRejection = (part, client) => handlers.GetValueOrDefault(part)?.FindRejection(client);
+        clients.FindRejection = (machineName, client) => handlers.GetValueOrDefault(machineName)?.FindRejection(client);
         clients.Handler = (connection, client, access) => ClientConnection.Serve(connection, client, access, first, clients.Options);
     }
 
-    public Either<RequestOutcome.Rejected, IRequestHandler> Get(string part) =>
-        handlers.TryGetValue(part, out var handler) ? Right(handler) : RejectMissing(part);
+    public Either<RequestOutcome.Rejected, IRequestHandler> Get(string machineName) =>
+        handlers.TryGetValue(machineName, out var handler) ? Right(handler) : RejectMissing(machineName);
 
-    private void RequireKnownPartsInPermissions()
+    private void RequireKnownNamesInPermissions()
     {
         var served = handlers.Keys.Select(ClientPermissions.GetName).ToList();
         foreach (var (client, permissions) in clients.Options.Clients)
             if (permissions.Read.Concat(permissions.Write).Except(served).FirstOrDefault() is { } unknown)
-                throw new ArgumentException($"Clients:{client} names the part '{unknown}': {node.Id} serves {string.Join(", ", served)}");
+                throw new ArgumentException(
+                    $"Clients:{client} names the state machine '{unknown}': {node.Id} serves {string.Join(", ", served)}");
     }
 
-    private RequestOutcome.Rejected RejectMissing(string part) => part == PartLevel.Main
-        ? new RequestOutcome.Rejected(
-            RejectionCause.InvalidRequest, $"{node.Id} serves only its parts: call ServeClients there, after AddRaft with a state machine")
-        : new RequestOutcome.Rejected(
-            RejectionCause.PartNotActive, $"{node.Id} has no part '{Handshake.SanitizeForLog(part)}': add it to every node");
+    private RequestOutcome.Rejected RejectMissing(string machineName)
+    {
+        var name = Handshake.SanitizeForLog(ClientPermissions.GetName(machineName));
+        return node.Machines.Find(machineName) is not null
+            ? new(RejectionCause.InvalidRequest, $"{node.Id} does not serve the state machine '{name}': call ServeClients at every node")
+            : new(RejectionCause.StateMachineNotActive, $"{node.Id} has no state machine '{name}': add it to every node");
+    }
 
-    public IRequestHandler Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part) => Add(node.GetPart(part));
+    public IRequestHandler Visit<TState>(RaftStateMachine<TState> stateMachine)
+    {
+        var own = node.Machines.Get<TState>();
+        own.Queries.Offer(stateMachine.Queries);
+        return new RequestHandler<TState>(own, clients.Options, getAddresses, this);
+    }
 }

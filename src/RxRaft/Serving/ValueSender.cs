@@ -38,8 +38,8 @@ internal sealed class UnsentValues
 /// <summary>Sends the results of one view to a remote client, and then those that change. Thread-safe.</summary>
 /// <remarks>Only the latest results wait for the connection. So a slow client skips values, and needs no queue at the node.</remarks>
 /// <param name="isView">False if the client has sent a plain query.</param>
-internal sealed class ValueSender<TState, TCommand, TResult>(
-    ServedMachine<TState, TCommand, TResult> machine, QuerySubscription[] queries, bool isView, ClientVersion client, ValueOutput output)
+internal sealed class ValueSender<TState>(
+    ServedMachine<TState> machine, QuerySubscription[] queries, bool isView, ClientVersion client, ValueOutput output)
     : IObserver<ViewUpdate<QueryValue>>
 {
     /// <summary>A larger update is sent in several replies, so that others can come between them.</summary>

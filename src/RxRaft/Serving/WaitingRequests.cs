@@ -3,7 +3,7 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>What one request takes of the <see cref="IRequestHandler.RequestLimit"/> of its part.</summary>
+/// <summary>What one request takes of the <see cref="IRequestHandler.RequestLimit"/> of its state machine.</summary>
 internal readonly record struct RequestShare(SharedLimit Limit, int Amount);
 
 /// <summary>What the unanswered commands and reads of one connection take of the limits for remote clients. Thread-safe.</summary>
@@ -20,7 +20,7 @@ internal sealed class WaitingRequests(string owner) : IDisposable
     private readonly Dictionary<SharedLimit, int> held = [];
     private bool isDisposed;
 
-    /// <summary>Leaves half of the node's queues for its own process, for other parts, and for the reserves of other names.</summary>
+    /// <summary>Leaves half of the node's queues for its own process, other state machines, and the reserves of other names.</summary>
     public static SharedLimit CreateLimit(Limits limits) =>
         new(Math.Max(MinLimit, Math.Min(limits.MaxPendingProposals, limits.MaxPendingReads) / 2));
 
@@ -49,7 +49,7 @@ internal sealed class WaitingRequests(string owner) : IDisposable
     }
 
     public static string DescribeLimit(SharedLimit shared) =>
-        TextFormat.Invariant($"remote clients already have {shared.Limit} waiting commands and reads in one part, ")
+        TextFormat.Invariant($"remote clients already have {shared.Limit} waiting commands and reads in one state machine, ")
         + $"{shared.DescribeLargest()}: send less at a time, or raise Limits:MaxPendingProposals and Limits:MaxPendingReads";
 
     /// <summary>Returns all, because a closed connection creates no more replies.</summary>

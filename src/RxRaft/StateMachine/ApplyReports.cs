@@ -19,25 +19,27 @@ internal static class ApplyReports
     public static Input.ApplyStopped ForSnapshot(Snapshot snapshot, LogIndex lastApplied, Exception failure) =>
         new(lastApplied, $"it cannot read the snapshot at {snapshot.LastIncluded}. {GetAdvice(failure)}. {Describe(failure)}");
 
-    public static Input.ApplyStopped ForMissingPart(string part, LogIndex lastApplied) =>
-        new(lastApplied, $"the cluster uses {PartLevel.Describe(part)}, which this program lacks. Restart it with a version that has it");
+    public static Input.ApplyStopped ForMissingMachine(string name, LogIndex lastApplied) => new(
+        lastApplied,
+        $"the cluster uses {StateMachineLevel.Describe(name)}, which this program lacks. Restart it with a version that has it");
 
     public static Input.ResultsDropped ForDroppedResults(LogIndex snapshot, DroppedResults dropped, bool wereRead) => new(
         snapshot,
         TextFormat.Invariant($"{dropped.Count} cannot be {(wereRead ? "read" : "kept")}. The first: {Describe(dropped.FirstFailure)}"));
 
     /// <remarks>The entry counts as not applied, so that the node gives up a snapshot that would end with it.</remarks>
-    public static Input.ApplyStopped ForDifferentReplay(string part, LogIndex index) => new(
+    public static Input.ApplyStopped ForDifferentReplay(string name, LogIndex index) => new(
         index.Previous,
-        $"the log up to {index} now gives {PartLevel.Describe(part)} another state than before the restart. "
+        $"the log up to {index} now gives {StateMachineLevel.Describe(name)} another state than before the restart. "
             + "Apply, InitialState or a serializer has changed without a feature level, or is not deterministic. "
             + "Restart the node with the release that it ran before. If that release was the faulty one, replace the node instead. "
             + $"To accept the other state instead, start it once with {nameof(ProtocolOptions.CheckReplay)}=false");
 
-    public static Input.AlarmChanged ForSuspectReplay(string part, LogIndex index) => new(
+    public static Input.AlarmChanged ForSuspectReplay(string name, LogIndex index) => new(
         AlarmKind.ReplayDiffers,
-        $"The log up to {index} may now give {PartLevel.Describe(part)} other data than before the restart. That is harmless if this "
-            + "release has only changed its types or GetComparedValue. If it has changed a rule without a feature level, roll it back now");
+        $"The log up to {index} may now give {StateMachineLevel.Describe(name)} other data than before the restart. "
+            + "That is harmless if this release has only changed its types or GetComparedValue. "
+            + "If it has changed a rule without a feature level, roll it back now");
 
     private static string GetAdvice(Exception failure) =>
         failure is StorageCorruptionException ? "It waits for a snapshot from the leader"

@@ -4,7 +4,7 @@ namespace RxRaft;
 /// <remarks>
 /// Commands that the old program has acknowledged would fail in the replay, and the snapshot of the new level would make that final.
 /// </remarks>
-internal sealed class EarlyUseCheck<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine)
+internal sealed class EarlyUseCheck<TState>(IStateMachine<TState> stateMachine)
 {
     /// <summary>An upgrade of a large state takes long, and clients can send any number of commands that fail.</summary>
     private int remainingChecks = 100;

@@ -11,16 +11,17 @@ namespace RxRaft;
 /// <param name="clock">Limits how often failed commands are reported.</param>
 /// <param name="feed">Gets the applied commands, if there is one.</param>
 /// <param name="keyMemory">Measures the idempotency keys.</param>
-internal sealed class EntryApplier<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> stateMachine, PendingRequests requests,
+internal sealed class EntryApplier<TState>(
+    IStateMachine<TState> stateMachine, PendingRequests requests,
     IObserver<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock,
-    NodeFeed<TState, TCommand, TResult>? feed, KeyMemory<TResult> keyMemory,
-    string part = PartLevel.Main) : IEntryApplier
+    NodeFeed<TState>? feed, KeyMemory<RaftResult> keyMemory,
+    string machineName = StateMachineLevel.Main) : IEntryApplier
 {
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
-    private readonly EarlyUseCheck<TState, TCommand, TResult> earlyUse = new(stateMachine);
+    private readonly EarlyUseCheck<TState> earlyUse = new(stateMachine);
     private readonly Random random = new(Seed: 1);
-    private ReplicatedStateBuilder<TState, TResult> replicatedState = new(ReplicatedState.CreateInitial(stateMachine)) { Part = part };
+    private ReplicatedStateBuilder<TState, RaftResult> replicatedState =
+        new(ReplicatedState.CreateInitial(stateMachine)) { MachineName = machineName };
 
     /// <summary>The commands of the current work item for which the state machine has thrown.</summary>
     private Seq<Input> failedCommands = [];
@@ -40,15 +41,15 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     public TimeEnvironment Time { get; init; } = TimeEnvironment.Virtual;
 
     /// <summary>Fires the timers; by default they are ignored.</summary>
-    public TimerRunner<TState, TCommand, TResult>? Timers { get; init; }
+    public TimerRunner<TState>? Timers { get; init; }
 
     /// <inheritdoc cref="SnapshotPolicy.MaxVerifiedBytes"/>
     public long? MaxVerifiedBytes { get; init; }
 
     /// <summary>Runs the dry runs of upgrades. The checks around the other instance are not thread-safe.</summary>
-    public IStateMachine<TState, TCommand, TResult>? DryRunMachine { get; init; }
+    public IStateMachine<TState>? DryRunMachine { get; init; }
 
-    public string Part => part;
+    public string MachineName => machineName;
 
     public int MaxFeatureLevel => stateMachine.MaxFeatureLevel;
 
@@ -57,19 +58,19 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     public ApplyContext Context => replicatedState.Context;
 
     /// <summary>Returns the outcome of the command with an idempotency key; null if the key is unknown.</summary>
-    public RequestOutcome<TResult>? FindOutcome(UInt128 key) => replicatedState.Keys.Find(key);
+    public RequestOutcome<RaftResult>? FindOutcome(UInt128 key) => replicatedState.Keys.Find(key);
 
     public IStateCopy Copy() =>
-        new StateCopy<TState, TCommand, TResult>(stateMachine, replicatedState.ReplicatedState, MaxVerifiedBytes) { Part = part };
+        new StateCopy<TState>(stateMachine, replicatedState.ReplicatedState, MaxVerifiedBytes) { MachineName = machineName };
 
     public StateUpgrade CaptureUpgrade()
     {
         var (machine, state, level) = (DryRunMachine ?? stateMachine, State, replicatedState.FeatureLevel);
-        return new(part, MaxFeatureLevel, () =>
+        return new(machineName, MaxFeatureLevel, () =>
         {
             // An upgrade that changes objects in place must not damage the real state.
             var upgraded = machine.AllowsMutableTypes ? machine.StateSerializer.Deserialize(machine.StateSerializer.ToBytes(state)) : state;
-            var verifier = new SnapshotVerifier<TState, TCommand, TResult>(machine, MaxVerifiedBytes);
+            var verifier = new SnapshotVerifier<TState>(machine, MaxVerifiedBytes);
 
             // The cluster may stay at any of the levels, and takes a snapshot there.
             for (var next = Math.Max(level, machine.MinFeatureLevel) + 1; next <= machine.MaxFeatureLevel; next++)
@@ -79,18 +80,19 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
                 machine.GetNextTimer(upgraded);     // it must not throw at any level
             }
 
-            return machine.GetNextTimer(upgraded).IsSome;
+            return machine.GetNextTimer(upgraded) is not null;
         });
     }
 
     public Input.ApplyStopped? Apply(EntryRun run)
     {
         var allocatedBefore = Time.AllocatedBytes;
+        var takesSample = Meter is not null && run.First.Payload is Payload.Command;
         for (var offset = 0; offset < run.Count && stopped is null; offset++)
         {
             var before = State;
             ApplyAndAnswer(run, offset);
-            if (run.First.Payload is Payload.Command && random.Next(++commands.Count) == 0) commands = (commands.Count, before, State);
+            if (takesSample && random.Next(++commands.Count) == 0) commands = (commands.Count, before, State);
         }
 
         // A short command can add much, and a state can keep the bytes of a command without a copy.
@@ -151,12 +153,12 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         else states.OnError(reason);
     }
 
-    private void Restore(Snapshot snapshot, ReplicatedState<TState, TResult> state)
+    private void Restore(Snapshot snapshot, ReplicatedState<TState, RaftResult> state)
     {
         if (state.LastApplied != snapshot.LastIncluded.Index)
             throw new InvariantViolationException($"the snapshot at {snapshot.LastIncluded} has the state at {state.LastApplied}");
 
-        replicatedState = new(state) { Part = part };
+        replicatedState = new(state) { MachineName = machineName };
         stopped = null;
         progress.ElapsedTime = replicatedState.ElapsedTime;
         keyMemory.OnRestored(replicatedState.Keys, replicatedState.ElapsedTime);
@@ -172,25 +174,25 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         var outcome = ApplyEntry(run, offset);
         if (stopped is not null) return;
 
-        if (hasKey && outcome.Case is RequestOutcome<TResult> keyed)
+        if (hasKey && outcome.Case is RequestOutcome<RaftResult> keyed)
             keyMemory.OnApplied(replicatedState.Keys, keyed, replicatedState.ElapsedTime);
         progress.ElapsedTime = replicatedState.ElapsedTime;
-        AppliedCommand<TResult>? command = null;
-        if (replicatedState.LastCommand == replicatedState.LastApplied && outcome.Case is RequestOutcome<TResult>.Applied(var result))
-            command = new(index, run.GetCommandBytes(offset), result);
+        AppliedCommand<RaftResult>? command = null;
+        if (replicatedState.LastCommand == replicatedState.LastApplied && outcome.Case is RequestOutcome<RaftResult>.Applied(var result))
+            command = new(index, run.GetCommandBytes(offset), result, replicatedState.Context.WallClock.UtcTicks);
         feed?.OnApplied(command, new(run.First.Term, index), State, isConfiguration: run.First.Payload is Payload.Configure);
         states.OnNext((index, State));
         if (requests.Count > 0) AnswerRequest(run, offset, outcome);        // followers usually have no waiting clients
     }
 
-    private Option<RequestOutcome<TResult>> ApplyEntry(EntryRun run, int offset)
+    private Option<RequestOutcome<RaftResult>> ApplyEntry(EntryRun run, int offset)
     {
         try
         {
             var outcome = offset == 0
                 ? stateMachine.Apply(replicatedState, run.First)
                 : stateMachine.ApplyPacked(replicatedState, run.First.Term, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);
-            if (outcome.Case is RequestOutcome<TResult>.Failed { Exception: { } exception }) ReportFailure(run[offset], exception);
+            if (outcome.Case is RequestOutcome<RaftResult>.Failed { Exception: { } exception }) ReportFailure(run[offset], exception);
             return outcome;
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
@@ -207,13 +209,13 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception, omittedCount));
     }
 
-    private void AnswerRequest(EntryRun run, int offset, Option<RequestOutcome<TResult>> outcome)
+    private void AnswerRequest(EntryRun run, int offset, Option<RequestOutcome<RaftResult>> outcome)
     {
         var entry = run.First;
         progress.OnStarted(StateMachineActivity.Answering, entry.Index + offset);
         switch (entry.Payload)
         {
-            case Payload.Command first when outcome.Case is RequestOutcome<TResult> answer:
+            case Payload.Command first when outcome.Case is RequestOutcome<RaftResult> answer:
                 requests.Answer(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), answer);
                 break;
             case Payload.ClaimStream claim:

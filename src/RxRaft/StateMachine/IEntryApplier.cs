@@ -2,11 +2,11 @@ using System.Buffers;
 
 namespace RxRaft;
 
-/// <summary>An <see cref="EntryApplier{TState, TCommand, TResult}"/> of any types.</summary>
+/// <summary>An <see cref="EntryApplier{TState}"/> of any types.</summary>
 internal interface IEntryApplier
 {
-    /// <summary>The name of the part, or <see cref="PartLevel.Main"/>.</summary>
-    string Part { get; }
+    /// <summary>The name of the state machine in the protocol: <see cref="StateMachineLevel.Main"/> for <c>main</c>.</summary>
+    string MachineName { get; }
 
     /// <summary>The highest level that the state machine supports.</summary>
     int MaxFeatureLevel { get; }
@@ -39,7 +39,7 @@ internal interface IEntryApplier
     /// <summary>Shows the restored state to observers, once all sections of its snapshot have been read.</summary>
     void Publish(Snapshot snapshot);
 
-    /// <inheritdoc cref="TimerRunner{TState, TCommand, TResult}.AddWakeUps"/>
+    /// <inheritdoc cref="TimerRunner{TState}.AddWakeUps"/>
     IObservable<StateMachineWorkItem> AddWakeUps(IObservable<StateMachineWorkItem> work);
 
     /// <summary>Fires the timers that are due, or forgets them all if the node no longer applies entries.</summary>

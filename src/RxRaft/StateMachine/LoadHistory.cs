@@ -53,7 +53,7 @@ internal sealed record LoadHistory
     public LoadHistory Add(StateMachineSample sample) => SlideWindow(sample).RememberBlocking().RememberSaturation();
 
     /// <param name="blockedWork">The work that ran when <see cref="HasJustBlocked"/> was last true.</param>
-    public StateMachineStatus GetStatus(StalledWork? blockedWork)
+    public ApplyStatus GetStatus(StalledWork? blockedWork)
     {
         var stall = TimeWithoutProgress >= StalledAfter ? blockedWork : null;
         if (stall is not null && TimeWithoutProgress >= MaxExpectedStall) stall = stall with { IsExpected = false };

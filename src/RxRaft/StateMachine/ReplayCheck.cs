@@ -111,7 +111,7 @@ internal sealed class ReplayCheck(
         if (lastApplied != digest.LastApplied) return null;     // a snapshot has replaced the entry
 
         progress.OnStarted(StateMachineActivity.CheckingReplay, lastApplied.Index);
-        var verdicts = replica.Copy().ToLookup(state => state.CompareReplay(digest.Parts), state => state.Part);
+        var verdicts = replica.Copy().ToLookup(state => state.CompareReplay(digest.StateMachines), state => state.MachineName);
         if (verdicts[ReplayVerdict.Different].FirstOrDefault() is { } wrong)
             return ApplyReports.ForDifferentReplay(wrong, lastApplied.Index);
         if (verdicts[ReplayVerdict.Suspect].FirstOrDefault() is not { } suspect) return null;

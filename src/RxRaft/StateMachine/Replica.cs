@@ -8,10 +8,10 @@ namespace RxRaft;
 /// <param name="all">The state machines of this program, if it has any.</param>
 internal sealed class Replica(PendingRequests requests, params IEntryApplier[] all)
 {
-    /// <summary>In the order of <see cref="ClusterMetadata.ActiveParts"/>.</summary>
+    /// <summary>In the order of <see cref="ClusterMetadata.ActiveMachines"/>.</summary>
     private IEntryApplier[] active = [];
 
-    /// <summary>The same by their <see cref="SessionId.PartNumber"/>, and null for a number that is not in use.</summary>
+    /// <summary>The same by their <see cref="SessionId.MachineNumber"/>, and null for a number that is not in use.</summary>
     private volatile IEntryApplier?[] byNumber = [];
 
     /// <summary>Those that are not active, or support a higher level.</summary>
@@ -105,7 +105,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
 
     /// <summary>Returns a command as text, while it is being applied. Thread-safe.</summary>
     public string FormatCommand(Payload.Command command) =>
-        byNumber.ElementAtOrDefault(command.Request.Session.PartNumber)?.FormatCommand(command.Bytes) ?? "of a new part";
+        byNumber.ElementAtOrDefault(command.Request.Session.MachineNumber)?.FormatCommand(command.Bytes) ?? "of a new state machine";
 
     /// <inheritdoc cref="IEntryApplier.End"/>
     public void End(Exception? reason)
@@ -117,11 +117,12 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
 
     private Input.ApplyStopped? Dispatch(EntryRun run)
     {
-        var part = run.First.Payload.PartNumber;
-        if (part.IsNone) return ApplyToAll(run);
+        var target = run.First.Payload.MachineNumber;
+        if (target.IsNone) return ApplyToAll(run);
 
-        var number = (int)part;
-        if (number >= byNumber.Length) throw new InvariantViolationException($"the entry at {run.First.Index} is for an active part");
+        var number = (int)target;
+        if (number >= byNumber.Length)
+            throw new InvariantViolationException($"the entry at {run.First.Index} is for an active state machine");
         if (byNumber[number] is { } owner) return ApplyToOwner(run, owner);
 
         // A node may ask for a session before it learns from the first entry that the main state machine is not active.
@@ -159,11 +160,12 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
     /// <returns>Null if this program has all active state machines.</returns>
     private Input.ApplyStopped? Activate(ClusterMetadata metadata)
     {
-        var found = new IEntryApplier?[1 + metadata.Parts.Count];
-        foreach (var (name, _) in metadata.ActiveParts)
+        var found = new IEntryApplier?[1 + metadata.StateMachines.Count];
+        foreach (var (name, _) in metadata.ActiveMachines)
         {
-            if (all.FirstOrDefault(machine => machine.Part == name) is not { } part) return ApplyReports.ForMissingPart(name, LastApplied);
-            found[(int)metadata.FindPartNumber(name)] = part;
+            if (all.FirstOrDefault(machine => machine.MachineName == name) is not { } applier)
+                return ApplyReports.ForMissingMachine(name, LastApplied);
+            found[(int)metadata.FindMachineNumber(name)] = applier;
         }
 
         if (byNumber.Where((machine, number) => machine is not null && machine != found.ElementAtOrDefault(number)).Any())
@@ -174,7 +176,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
 
         // After the last upgrade, a dry run of nothing ends the alarm of a node that was behind, and has tried old data.
         var wasUpgradable = upgradable is not [];
-        upgradable = [.. all.Where(machine => machine.MaxFeatureLevel > metadata.GetFeatureLevel(machine.Part))];
+        upgradable = [.. all.Where(machine => machine.MaxFeatureLevel > metadata.GetFeatureLevel(machine.MachineName))];
         isDryRunDue |= wasUpgradable || upgradable is not [];
         return null;
     }

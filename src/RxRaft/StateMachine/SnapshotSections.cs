@@ -5,8 +5,8 @@ namespace RxRaft;
 
 /// <summary>Joins the states of several state machines in one snapshot.</summary>
 /// <remarks>
-/// Each section has the <see cref="ReplicatedStateFormat"/>. There is one for each of the <see cref="ClusterMetadata.ActiveParts"/> of the
-/// snapshot's configuration, in that order. Each but the first is followed by its length (8 bytes, little-endian).
+/// Each section has the <see cref="ReplicatedStateFormat"/>. There is one for each of the <see cref="ClusterMetadata.ActiveMachines"/>
+/// of the snapshot's configuration, in that order. Each but the first is followed by its length (8 bytes, little-endian).
 /// </remarks>
 internal static class SnapshotSections
 {

@@ -11,8 +11,7 @@ namespace RxRaft;
 /// is refused. Results are always read back.
 /// </param>
 /// <param name="memoryBytes">The memory of the process; by default what the garbage collector may use.</param>
-internal sealed class SnapshotVerifier<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> stateMachine, long? maxBytes, long? memoryBytes = null)
+internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachine, long? maxBytes, long? memoryBytes = null)
 {
     private const string MemoryAdvice = "add memory, or set Snapshots:MaxVerifiedBytes to use larger snapshots without this check";
 
@@ -55,13 +54,13 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(
 
     /// <summary>Writes a snapshot. <see cref="VerifyState"/> must follow.</summary>
     /// <returns>The stored results that were left out, because they would not be restored.</returns>
-    public Option<DroppedResults> Write(ReplicatedState<TState, TResult> state, IBufferWriter<byte> writer) =>
+    public Option<DroppedResults> Write(ReplicatedState<TState, RaftResult> state, IBufferWriter<byte> writer) =>
         ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyResult);
 
     /// <summary>Writes a snapshot into memory, and checks it.</summary>
     /// <inheritdoc cref="Write" path="/returns"/>
     /// <inheritdoc cref="VerifyState" path="/exception"/>
-    public Option<DroppedResults> VerifyInMemory(ReplicatedState<TState, TResult> state)
+    public Option<DroppedResults> VerifyInMemory(ReplicatedState<TState, RaftResult> state)
     {
         var buffer = new ArrayBufferWriter<byte>();
         var dropped = Write(state, buffer);
@@ -153,27 +152,27 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(
         serializer.GetType().GetInterfaceMap(typeof(ISerializer<TState>)).TargetMethods.All(method => !method.DeclaringType!.IsInterface);
 
     // A snapshot can have thousands of results, and their own equality is much faster.
-    private void VerifyResult(TResult result, ReadOnlyMemory<byte> bytes)
+    private void VerifyResult(RaftResult result, ReadOnlyMemory<byte> bytes)
     {
         var own = bytes.ToArray();          // the buffer will be reused
         var copy = Deserialize(stateMachine.ResultSerializer, own, static (format, data) => format.Deserialize(data), "result");
         if (!AreKnownToBeEqual(result, copy)) CompareMembers(result, copy);
     }
 
-    private static void CompareMembers(TResult result, TResult copy)
+    private static void CompareMembers(RaftResult result, RaftResult copy)
     {
         if (Evaluate(() => ValueDigest.ComputeForContent(result) == ValueDigest.ComputeForContent(copy), "result")) return;
 
-        var path = Evaluate(() => ValueDifference.Find(result, copy, "result"), "result");
+        var path = Evaluate(() => ValueDifference.Find(result.Value, copy.Value, "result"), "result");
         throw new SerializationLossException(
             $"{path} is read back with another value: correct the serializer or, if that member is only a cache, leave it out in Equals");
     }
 
-    private static bool AreKnownToBeEqual(TResult result, TResult copy)
+    private static bool AreKnownToBeEqual(RaftResult result, RaftResult copy)
     {
         try
         {
-            return EqualityComparer<TResult>.Default.Equals(result, copy);
+            return EqualityComparer<RaftResult>.Default.Equals(result, copy);
         }
         catch (Exception)                           // the members decide instead
         {

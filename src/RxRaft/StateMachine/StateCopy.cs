@@ -2,11 +2,11 @@ using System.Buffers;
 
 namespace RxRaft;
 
-/// <summary>A <see cref="StateCopy{TState, TCommand, TResult}"/> of any types.</summary>
+/// <summary>A <see cref="StateCopy{TState}"/> of any types.</summary>
 internal interface IStateCopy
 {
-    /// <inheritdoc cref="IEntryApplier.Part"/>
-    string Part { get; }
+    /// <inheritdoc cref="IEntryApplier.MachineName"/>
+    string MachineName { get; }
 
     LogIndex LastApplied { get; }
 
@@ -26,11 +26,11 @@ internal interface IStateCopy
     (ulong Schema, ulong Value) ComputeDigest();
 
     /// <summary>Computes the digest that the next start compares; none if the state machine throws.</summary>
-    Option<PartDigest> ComputeReplayDigest();
+    Option<StateMachineDigest> ComputeReplayDigest();
 
     /// <summary>Compares the state with the one that this node had at the same index, perhaps in another release.</summary>
     /// <param name="earlier">The digests of all state machines.</param>
-    ReplayVerdict CompareReplay(Seq<PartDigest> earlier);
+    ReplayVerdict CompareReplay(Seq<StateMachineDigest> earlier);
 }
 
 /// <summary>What a comparison with an earlier digest shows.</summary>
@@ -48,13 +48,13 @@ internal enum ReplayVerdict
 
 /// <summary>The replicated state of one state machine at one index, for work in the background.</summary>
 /// <param name="maxVerifiedBytes">See <see cref="SnapshotPolicy.MaxVerifiedBytes"/>.</param>
-internal sealed class StateCopy<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> state, long? maxVerifiedBytes) : IStateCopy
+internal sealed class StateCopy<TState>(
+    IStateMachine<TState> stateMachine, ReplicatedState<TState, RaftResult> state, long? maxVerifiedBytes) : IStateCopy
 {
-    private readonly SnapshotVerifier<TState, TCommand, TResult> verifier = new(stateMachine, maxVerifiedBytes);
+    private readonly SnapshotVerifier<TState> verifier = new(stateMachine, maxVerifiedBytes);
     private ulong? sample;
 
-    public string Part { get; init; } = PartLevel.Main;
+    public string MachineName { get; init; } = StateMachineLevel.Main;
 
     public LogIndex LastApplied => state.LastApplied;
 
@@ -73,18 +73,18 @@ internal sealed class StateCopy<TState, TCommand, TResult>(
 
     public (ulong Schema, ulong Value) ComputeDigest() => (Schema, ComputeValueDigest());
 
-    public Option<PartDigest> ComputeReplayDigest() =>
-        TryForReplay(() => new PartDigest(Part, Schema, ComputeValueDigest(), ComputeDataDigest()));
+    public Option<StateMachineDigest> ComputeReplayDigest() =>
+        TryForReplay(() => new StateMachineDigest(MachineName, Schema, ComputeValueDigest(), ComputeDataDigest()));
 
-    public ReplayVerdict CompareReplay(Seq<PartDigest> earlier)
+    public ReplayVerdict CompareReplay(Seq<StateMachineDigest> earlier)
     {
-        if (earlier.Find(digest => digest.Part == Part).Case is not PartDigest old) return ReplayVerdict.Same;
+        if (earlier.Find(digest => digest.StateMachine == MachineName).Case is not StateMachineDigest old) return ReplayVerdict.Same;
 
         return TryForReplay(() => CompareWith(old)).IfNone(ReplayVerdict.Same);
     }
 
     /// <remarks>The start waits for this, and each digest reads the whole state. So usually only one of them is computed.</remarks>
-    private ReplayVerdict CompareWith(PartDigest old)
+    private ReplayVerdict CompareWith(StateMachineDigest old)
     {
         // Objects of other types cannot be compared. Equal objects can be written differently, as by a newer serializer.
         if (Schema != old.Schema) return ComputeDataDigest() == old.Data ? ReplayVerdict.Same : ReplayVerdict.Suspect;

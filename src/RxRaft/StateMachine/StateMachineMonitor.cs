@@ -6,7 +6,7 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Measures the <see cref="StateMachineStatus"/> by sampling what the state machine is doing.</summary>
+/// <summary>Measures the <see cref="ApplyStatus"/> by sampling what the state machine is doing.</summary>
 /// <param name="progress">Updated by the state machine's worker.</param>
 /// <param name="formatCommand">Returns a command as text. It may run the same code that hangs, so nothing waits for it.</param>
 /// <param name="background">Runs <paramref name="formatCommand"/>.</param>
@@ -61,7 +61,7 @@ internal sealed class StateMachineMonitor(
         .Scan(LoadHistory.Idle, (history, sample) => history.Add(sample))
         .Do(NoteBlockedWork)
         .Select(history => history.GetStatus(Volatile.Read(ref blockedWork.Value)))
-        .SkipWhile(status => status == StateMachineStatus.Initial)
+        .SkipWhile(status => status == ApplyStatus.Initial)
         .DistinctUntilChanged()
         .Select(Input (status) => new Input.StateMachineMeasured(status));
 

@@ -10,7 +10,7 @@ internal static class StateMachineValidation
 
     /// <summary>Runs all checks.</summary>
     /// <exception cref="ArgumentException">One has failed; the message says what to change.</exception>
-    public static void RequireValid<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)
+    public static void RequireValid<TState>(this IStateMachine<TState> stateMachine)
     {
         try
         {
@@ -30,29 +30,27 @@ internal static class StateMachineValidation
 
     /// <remarks>Commands may be mutable, because <c>Apply</c> gets a copy of its own from the log.</remarks>
     /// <exception cref="ArgumentException">A state or result can be changed in place; the message names the members.</exception>
-    public static void RequireImmutableTypes<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)
+    public static void RequireImmutableTypes<TState>(this IStateMachine<TState> stateMachine)
     {
         if (stateMachine.AllowsMutableTypes) return;
 
         string[] problems =
         [
             .. MutableTypes.FindProblems(typeof(TState), "state"),
-            .. MutableTypes.FindProblems(typeof(TResult), "result"),
-            .. GetCommands(stateMachine).SelectMany(kind => MutableTypes.FindProblems(kind.ResultType, $"(result as {kind.Name})")),
+            .. stateMachine.Commands.Kinds.SelectMany(kind => MutableTypes.FindProblems(kind.ResultType, $"(result as {kind.Name})")),
         ];
         if (problems.Length == 0) return;
 
-        var modifiers = stateMachine is JsonStateMachine<TState, TCommand, TResult> ? "public override" : "public";
         var rest = problems.Length > MaxNamedMembers ? $"; and {problems.Length - MaxNamedMembers} more" : "";
         throw new ArgumentException(
             $"{stateMachine.GetType().Name} uses mutable types, but snapshots, timers and readers still need the old state after Apply. "
                 + $"{string.Join("; ", problems.Take(MaxNamedMembers))}{rest}. If your code copies each object before it changes it, "
-                + $"add this to the state machine instead: {modifiers} bool {nameof(stateMachine.AllowsMutableTypes)} => true;",
+                + $"add this to the state machine instead: public override bool {nameof(stateMachine.AllowsMutableTypes)} => true;",
             nameof(stateMachine));
     }
 
     /// <exception cref="ArgumentException">Two calls return different initial states, so two nodes would have different ones.</exception>
-    public static void RequireConstantInitialState<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)
+    public static void RequireConstantInitialState<TState>(this IStateMachine<TState> stateMachine)
     {
         object? GetInitial() => stateMachine.GetComparedValue(stateMachine.InitialState);
 
@@ -62,24 +60,26 @@ internal static class StateMachineValidation
                 nameof(stateMachine));
     }
 
-    /// <summary>Checks the JSON contracts of all three types, and that the initial state survives its serializer.</summary>
+    /// <summary>Checks the JSON contracts of all stored types, and that the initial state survives its serializer.</summary>
     /// <exception cref="ArgumentException">Data would be lost; the message names the members.</exception>
-    public static void RequireSerializableState<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine)
+    public static void RequireSerializableState<TState>(this IStateMachine<TState> stateMachine)
     {
         var application = StateMachineOptions.FindAssemblies(stateMachine.GetType(), typeof(TState));
-        IReadOnlyList<string> FindProblems<T>(ISerializer<T> serializer, string name, bool isSeenByApply) =>
-            serializer is SystemTextJsonSerializer<T> json
-                ? JsonContractCheck.FindProblems(typeof(T), json.Options, name, isSeenByApply, application)
-                : [];
+        IEnumerable<string> FindProblems<T>(ISerializer<T> serializer, string noun, bool isSeenByApply) =>
+            from one in (serializer as StoredNameSerializer<TState, T>)?.Contents ?? []
+            where one.Content.JsonOptions is not null
+            group (one.Content.Type, $"({noun} as {one.Name})") by one.Content.JsonOptions into roots
+            from problem in JsonContractCheck.FindProblems(roots, roots.Key!, isSeenByApply, application)
+            select problem;
 
         string[] problems =
         [
-            .. FindProblems(stateMachine.StateSerializer, "state", isSeenByApply: true),
+            .. stateMachine.StateSerializer is SystemTextJsonSerializer<TState> json
+                ? JsonContractCheck.FindProblems(typeof(TState), json.Options, "state", refusesCultures: true, application)
+                : [],
             .. FindProblems(stateMachine.CommandSerializer, "command", isSeenByApply: true),
             .. FindProblems(stateMachine.ResultSerializer, "result", isSeenByApply: false),
         ];
-        if (problems.Length == 0) problems = [.. FindUnlistedCommands(stateMachine)];
         if (problems.Length > 0)
             throw new ArgumentException(
                 $"{stateMachine.GetType().Name} cannot be replicated as JSON: {JsonContractCheck.Describe(problems)}",
@@ -87,7 +87,7 @@ internal static class StateMachineValidation
 
         try
         {
-            new SnapshotVerifier<TState, TCommand, TResult>(stateMachine, long.MaxValue)
+            new SnapshotVerifier<TState>(stateMachine, long.MaxValue)
                 .VerifyInMemory(ReplicatedState.CreateInitial(stateMachine));
         }
         catch (Exception failure)
@@ -100,23 +100,23 @@ internal static class StateMachineValidation
     }
 
     /// <exception cref="ArgumentException">The state machine has no feature level, or not that of a command.</exception>
-    public static void RequireValidFeatureLevels<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)
+    public static void RequireValidFeatureLevels<TState>(this IStateMachine<TState> stateMachine)
     {
         var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
         if (min < 1 || min > max)
             throw new ArgumentException($"MinFeatureLevel is {min}: it must be from 1 to MaxFeatureLevel, {max}", nameof(stateMachine));
-        if (GetCommands(stateMachine).FirstOrDefault(kind => kind.FeatureLevel > max) is { } command)
+        if (stateMachine.Commands.Kinds.FirstOrDefault(kind => kind.FeatureLevel > max) is { } command)
             throw new ArgumentException(
                 $"{command.Type.Name} needs feature level {command.FeatureLevel}, but MaxFeatureLevel is {max}: raise it",
                 nameof(stateMachine));
     }
 
     /// <summary>Finds a type that is not kept now, and not when the first value has it.</summary>
-    private static void InspectAllTypes<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> machine)
+    private static void InspectAllTypes<TState>(this IStateMachine<TState> machine)
     {
         var compared = machine.GetComparedValue(machine.InitialState)?.GetType() ?? typeof(TState);
-        var ofCommands = GetCommands(machine).SelectMany(kind => new[] { kind.Type, kind.ResultType });
-        Type[] roots = [typeof(TState), typeof(TCommand), typeof(TResult), compared, .. ofCommands];
+        var ofCommands = machine.Commands.Kinds.SelectMany(kind => new[] { kind.Type, kind.ResultType });
+        Type[] roots = [typeof(TState), compared, .. ofCommands];
         var types = roots.SelectMany(SchemaDigest.FindTypes).ToList();
         if (ImplicitTypeClasses.FindProblems(types, machine.GetType().Assembly).FirstOrDefault() is { } problem)
             throw new ArgumentException(problem);
@@ -124,13 +124,4 @@ internal static class StateMachineValidation
         var members = types.SelectMany(type => ValueShape.For(type).Members);
         foreach (var member in members) _ = ValueShape.For(member.Type);        // the schema ends at the structs of a library
     }
-
-    /// <summary>A command may derive from a class without any attribute, or be declared in the assembly of the state machine.</summary>
-    private static IEnumerable<string> FindUnlistedCommands<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> machine) =>
-        machine.CommandSerializer is SystemTextJsonSerializer<TCommand> json
-            ? JsonContractCheck.FindUnlistedTypes(typeof(TCommand), json.Options, "command", machine.GetType().Assembly)
-            : [];
-
-    private static IEnumerable<CommandKind<TState>> GetCommands<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> machine) => CommandTable<TState>.Find(machine)?.Kinds ?? [];
 }

@@ -33,12 +33,12 @@ internal sealed class StateMachineWorker(
 
     /// <summary>Creates a worker for one state machine, without timers and without a feed. For tests.</summary>
     /// <param name="states">Gets every state with the index of its entry, and completes when the work ends.</param>
-    public static StateMachineWorker Create<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, IStorage storage, PendingRequests requests,
+    public static StateMachineWorker Create<TState>(
+        IStateMachine<TState> stateMachine, IStorage storage, PendingRequests requests,
         IObserver<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler, Action<Input>? report = null)
     {
         var progress = new StateMachineProgress();
-        var applier = new EntryApplier<TState, TCommand, TResult>(
+        var applier = new EntryApplier<TState>(
             stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new()));
         var dryRuns = new UpgradeDryRuns(snapshotScheduler, scheduler, report: _ => { });
         return new(

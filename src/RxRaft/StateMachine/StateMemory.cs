@@ -11,7 +11,7 @@ namespace RxRaft;
 internal sealed class StateMemory(long? maxBytes, long memoryBytes, Action<Input> report)
 {
     private readonly Lock gate = new();
-    private readonly SortedDictionary<string, long> parts = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, long> sizes = new(StringComparer.Ordinal);
 
     /// <summary>False in virtual time, unless a test sets a limit.</summary>
     public bool IsLimited => maxBytes is not null || memoryBytes < long.MaxValue;
@@ -22,15 +22,15 @@ internal sealed class StateMemory(long? maxBytes, long memoryBytes, Action<Input
     public long Total { get; private set; }
 
     /// <summary>Records the size of one state.</summary>
-    public void Set(string part, long bytes)
+    public void Set(string name, long bytes)
     {
         lock (gate)
         {
-            if (parts.TryGetValue(part, out var known) && known == bytes) return;
+            if (sizes.TryGetValue(name, out var known) && known == bytes) return;
 
-            parts[part] = bytes;
-            Total = parts.Values.Sum();
-            report(new Input.StateSizesChanged(new(toSeq(parts.Select(one => new PartSize(one.Key, one.Value)).ToArray()), Limit)));
+            sizes[name] = bytes;
+            Total = sizes.Values.Sum();
+            report(new Input.StateSizesChanged(new(toSeq(sizes.Select(one => new StateMachineSize(one.Key, one.Value)).ToArray()), Limit)));
         }
     }
 }

@@ -15,7 +15,7 @@ namespace RxRaft;
 /// <param name="timers">Ends the pauses, and times the walks.</param>
 /// <param name="background">Runs the walks.</param>
 internal sealed class StateMeter<TState>(
-    string part, Func<TState, long> measure, StateMemory memory, IScheduler timers, IScheduler background) : IDisposable
+    string machineName, Func<TState, long> measure, StateMemory memory, IScheduler timers, IScheduler background) : IDisposable
 {
     /// <summary>Pauses as multiples of the last walk, which limits the walks to 1 % and to 20 % of a processor.</summary>
     private const int LongPause = 100, ShortPause = 4;
@@ -173,7 +173,7 @@ internal sealed class StateMeter<TState>(
         var start = clock.Elapsed;
         var measured = TryMeasure(state);
         var end = clock.Elapsed;
-        memory.Set(part, measured);
+        memory.Set(machineName, measured);
         lock (gate)
         {
             lastGrowth = measured - size;

@@ -10,17 +10,16 @@ internal interface IOutbox
 }
 
 /// <summary>An outbox for which the host has a handler.</summary>
-/// <param name="Part">The state machine that has it.</param>
+/// <param name="State">The state that contains the outbox.</param>
 /// <param name="Type">The type of the outbox.</param>
 /// <param name="Select">Returns the outbox of a state; null while the state has none.</param>
-internal sealed record HandledOutbox(string Part, Type Type, Func<object?, IOutbox?> Select);
+internal sealed record HandledOutbox(Type State, Type Type, Func<object?, IOutbox?> Select);
 
 /// <summary>Finds the outboxes of a state whose items would wait forever.</summary>
 internal static class UnhandledOutboxes
 {
     /// <exception cref="ArgumentException">An outbox has no handler; the message names it.</exception>
-    public static void RequireOutboxHandlers<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, IReadOnlyList<HandledOutbox> handled)
+    public static void RequireOutboxHandlers<TState>(this IStateMachine<TState> stateMachine, IReadOnlyList<HandledOutbox> handled)
     {
         var declared = FindDeclared(typeof(TState));
         if (declared.Count == 0) return;
@@ -30,7 +29,7 @@ internal static class UnhandledOutboxes
 
         throw new ArgumentException(
             $"The outbox {place} has no handler, so its items would wait forever: "
-                + $"call AddOutbox<{type.GenericTypeArguments[0].Name}, THandler> after AddRaft of RxRaft.Hosting, or within AddPart",
+                + $"in a host, write AddStateMachine(machine, added => added.AddOutbox<{type.GenericTypeArguments[0].Name}, THandler>(...))",
             nameof(stateMachine));
     }
 

@@ -4,14 +4,15 @@ using System.Reactive.Disposables;
 namespace RxRaft;
 
 /// <summary>The upgrade of one state to the highest level of its program.</summary>
-/// <param name="Part">The name of its state machine.</param>
+/// <param name="MachineName">The name of its state machine.</param>
 /// <param name="Level">That level.</param>
 /// <param name="Run">Upgrades the state, checks it, and drops it. Returns whether it has a timer. Any thread, one call at a time.</param>
-internal sealed record StateUpgrade(string Part, int Level, Func<bool> Run)
+internal sealed record StateUpgrade(string MachineName, int Level, Func<bool> Run)
 {
     public bool IsActive { get; init; }
 
-    public override string ToString() => TextFormat.Invariant($"UpgradeState of {PartLevel.Describe(Part)} to level {Level}");
+    public override string ToString() =>
+        TextFormat.Invariant($"UpgradeState of {StateMachineLevel.Describe(MachineName)} to level {Level}");
 }
 
 /// <summary>Tries upgrades on the latest states, in the background and one at a time: see <see cref="Upgrades"/>. Thread-safe.</summary>
@@ -53,7 +54,7 @@ internal sealed class UpgradeDryRuns(IScheduler background, IScheduler timers, A
         try
         {
             // A state machine that begins with a timer is in use without any caller.
-            if (upgrade.Run() && !upgrade.IsActive) report(new Input.PartRequested(upgrade.Part));
+            if (upgrade.Run() && !upgrade.IsActive) report(new Input.StateMachineRequested(upgrade.MachineName));
             return None;
         }
         catch (Exception failure)

@@ -10,7 +10,7 @@ internal static class MessageSizeBounds
     /// 50, the sender less than 120, and the configuration of a snapshot at most 60, plus 42 per member and 10 per removed node.
     /// That is enough for 20 members and 70 removed nodes with the largest ids, and for many more with small ones.
     /// Addresses add their length: with 60 characters each, it is enough for 13 members, or 6 that have all moved.
-    /// Each part adds twice the length of its name, and 12.
+    /// Each state machine adds twice the length of its name, and 12.
     /// </summary>
     public const int FixedOverhead = 2 << 10;
 

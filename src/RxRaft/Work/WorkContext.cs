@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>One run of exclusive work. It has the fencing token, and takes the work's reports of progress. Thread-safe.</summary>
+/// <summary>The context of one run of exclusive work: its fencing token, and a way to report progress. Thread-safe.</summary>
 /// <remarks>
 /// In a host, it can be injected in the scope of a leader service, a singleton service, a job and the handler of an outbox. Anywhere
 /// else, that throws an <see cref="InvalidOperationException"/>.

@@ -51,7 +51,7 @@ annotations: {{ merge (.annotations | default dict) .root.Values.jobs.annotation
 {{- end }}
 {{- end }}
 
-{{- define "rxraft.partName" -}}
+{{- define "rxraft.stateMachineName" -}}
 {{ if kindIs "map" . }}{{ .own | quote }}{{ else }}{{ . | quote }}{{ end }}
 {{- end }}
 

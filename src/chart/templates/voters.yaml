@@ -65,11 +65,11 @@ spec:
             - { name: Raft__Clients__chart__IsOperator, value: "true" }
             {{- range $name, $permissions := .Values.clients }}
             - { name: Raft__Clients__{{ $name }}__IsOperator, value: "{{ $permissions.operator | default false }}" }
-            {{- range $index, $part := $permissions.read }}
-            - { name: Raft__Clients__{{ $name }}__Read__{{ $index }}, value: {{ include "rxraft.partName" $part }} }
+            {{- range $index, $machine := $permissions.read }}
+            - { name: Raft__Clients__{{ $name }}__Read__{{ $index }}, value: {{ include "rxraft.stateMachineName" $machine }} }
             {{- end }}
-            {{- range $index, $part := $permissions.write }}
-            - { name: Raft__Clients__{{ $name }}__Write__{{ $index }}, value: {{ include "rxraft.partName" $part }} }
+            {{- range $index, $machine := $permissions.write }}
+            - { name: Raft__Clients__{{ $name }}__Write__{{ $index }}, value: {{ include "rxraft.stateMachineName" $machine }} }
             {{- end }}
             {{- end }}
             {{- range .Values.env }}

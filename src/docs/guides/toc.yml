@@ -38,8 +38,8 @@
   href: settings.md
 - name: Orleans
   href: orleans.md
-- name: Parts
-  href: parts.md
+- name: Named state machines
+  href: named-state-machines.md
 - name: Upgrades
   href: upgrades.md
 - name: Testing

@@ -18,8 +18,7 @@ internal sealed class SettingsCluster(Action<IServiceCollection>? addToNodes = n
     },
     failOnExceptions: false)
 {
-    public SettingsState State => Call(
-        Leader, (IRaftClient<SettingsState, SettingsCommand, SettingsResult> client) => client.ReadStateAsync());
+    public SettingsState State => Call(Leader, (IRaftClient<SettingsState> client) => client.ReadStateAsync());
 
     /// <param name="register">Gets the configuration of the client, which already has the keys of its file.</param>
     /// <param name="file">Each as <c>key=value</c>.</param>

@@ -16,7 +16,7 @@ public sealed class SettingsHistoryTests
         Set("A", "1");
         Apply(new SettingsChange().Remove("A").Set("B", "2").By("ada").Command);
 
-        var history = SettingsPart.DescribeHistory(state);
+        var history = SettingsStateMachine.DescribeHistory(state);
 
         Assert.Equal([(2L, Date, "ada"), (1L, Date, "")], history.Select(entry => (entry.Revision, entry.Date, entry.Author)));
         Assert.Equal([new("A", "1", null), new("B", null, "2")], history[0].Changes);

@@ -180,7 +180,7 @@ public abstract class SettingsTests : IDisposable
         Assert.Equal(RejectionCause.ConditionFailed, Assert.Throws<RaftRequestException>(() => test.Cluster.Await(call)).Cause);
     }
 
-    private static void AddRange(RaftClusterBuilder raft) =>
+    private static void AddRange(RaftBuilder raft) =>
         raft.AddSettings().Services.AddOptions<Range>().BindConfiguration("Range").Validate(range => range.Min <= range.Max);
 
     private List<(int, int)> Listen()

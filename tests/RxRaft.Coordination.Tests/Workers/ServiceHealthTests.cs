@@ -56,7 +56,7 @@ public sealed class ServiceHealthTests : IDisposable
     {
         cutOff.Add("a");
         Action<WorkOptions> configure = work => work.ProgressTimeout = TimeSpan.FromSeconds(2);
-        void Register(RaftClusterBuilder raft) =>
+        void Register(RaftBuilder raft) =>
             raft.AddSingletonService<Poller>(OnLeaseLost.Restart, "x", configure).AddSingletonService<Poller>(OnLeaseLost.Restart, "y");
         foreach (var name in new[] { "a", "b" }) Add(name, Register);
         fleet.Advance(20);
@@ -209,10 +209,10 @@ public sealed class ServiceHealthTests : IDisposable
 
     private static void NameHealthCheck(WorkOptions work) => work.HealthCheck = "database";
 
-    private static void AddCheckedService(RaftClusterBuilder raft) =>
+    private static void AddCheckedService(RaftBuilder raft) =>
         raft.AddSingletonService<Poller>(OnLeaseLost.Restart, "orders", NameHealthCheck);
 
-    private SimulatedClient Add(string name, Action<RaftClusterBuilder> register)
+    private SimulatedClient Add(string name, Action<RaftBuilder> register)
     {
         var client = fleet.Cluster.AddClient(name, services =>
         {

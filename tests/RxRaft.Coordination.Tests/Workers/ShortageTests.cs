@@ -157,8 +157,9 @@ public sealed class ShortageTests : VirtualCluster
         Create(Defaults with { CheckDeterminism = false, Storage = Defaults.Storage with { CanFillUp = true } }, Add, false).Start();
         Advance(5);
 
-        void Add(NodeId node, IServiceCollection services) => services.AddSingleton(this).AddRaft(Configure, shop)
-            .AddOutbox<int, Sender>(stock => stock.Mails, key => new MarkSent(key)).ServeClients().AddWorkers().AddSettings();
+        void Add(NodeId node, IServiceCollection services) => services.AddSingleton(this).AddRaft(Configure)
+            .AddStateMachine(shop, own => own.AddOutbox<int, Sender>(stock => stock.Mails, key => new MarkSent(key)))
+            .ServeClients().AddWorkers().AddSettings();
 
         void Configure(RaftOptions node) => node.Protocol = cause == RejectionCause.StateFull
             ? node.Protocol with { Limits = new() { MaxStateBytes = LimitBytes } }
@@ -186,7 +187,7 @@ public sealed class ShortageTests : VirtualCluster
     private SimulatedClient AddReplica(string name)
     {
         var client = Cluster.AddClient(name, services => services.AddScoped(_ => new Service(() => starts.Add(name)))
-            .AddRaftClient(_ => { }, shop).AddSingletonService<Service>(OnLeaseLost.Exit));
+            .AddRaftClient(_ => { }).AddStateMachine(shop).AddSingletonService<Service>(OnLeaseLost.Exit));
         Advance(2);
         return client;
     }
@@ -226,7 +227,7 @@ public sealed class ShortageTests : VirtualCluster
         public (Stock, int) Apply(Stock stock, ApplyContext context) => (stock with { Mails = stock.Mails.Remove(Key) }, 0);
     }
 
-    private sealed class Shop : JsonStateMachine<Stock>
+    private sealed class Shop : RaftStateMachine<Stock>
     {
         public bool CannotSave { get; set; }
 

@@ -26,7 +26,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
         Assert.Equal("a6 b6", fleet.Shares);
 
         fleet.Advance(40);
-        var owners = fleet.Operate(operations => operations.DescribePartsAsync(maxRows: 12, default))[1].Rows;
+        var owners = fleet.Operate(operations => operations.GetTablesAsync(maxRows: 12, default))[1].Rows;
         Assert.Equal((4, ""), (owners.Count(row => row[3] == "working, away from c"), fleet.Alarm));
     }
 
@@ -297,7 +297,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
     {
         StartWithHangingPartition();
         fleet.InterruptCluster(seconds: 15);
-        var owner = fleet.Operate(operations => operations.DescribePartsAsync(maxRows: 1, default))[1].Rows[0];
+        var owner = fleet.Operate(operations => operations.GetTablesAsync(maxRows: 1, default))[1].Rows[0];
         Assert.Equal(["0", "stuck", "a"], [owner[1], owner[3], owner[5]]);
         Assert.True(LeaseId.TryParse(owner[7], out var lease));
 

@@ -31,7 +31,7 @@ public sealed class WorkerClusterTests
     {
         using var test = new VirtualCluster(WorkerTests.AddNode, checksQueryKeys: false);
         var client = test.Cluster.AddClient("a", WorkerTests.AddClient);
-        var workers = test.Use(client, (IRaftClient<WorkerTable, WorkerCommand, WorkerResult> own) => own);
+        var workers = test.Use(client, (IRaftClient<WorkerTable> own) => own);
         test.Use(client, (RaftWorkers own) => own.Join("g").Members.Subscribe());
         test.Advance(0.8);
         var (readsBefore, lease) = (CountReads(), Read(test).State.Leases.Entries.Single());
@@ -56,7 +56,7 @@ public sealed class WorkerClusterTests
 
         AddWorker(test, "d");
 
-        Assert.Equal(2, WorkersPart.Assignments.Rules.OfType<ChangeRule.OfStates>().Single().GetKeys(before, Read(test).State).Count());
+        Assert.Equal(2, WorkerQueries.Assignments.Rules.OfType<ChangeRule.OfStates>().Single().GetKeys(before, Read(test).State).Count());
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class WorkerClusterTests
     }
 
     [Fact]
-    public void Worker_waits_until_all_nodes_have_the_part()
+    public void Worker_waits_until_all_nodes_have_the_state_machine()
     {
         using var test = new VirtualCluster(services => services.AddRaft(_ => { }));
         test.Deploy(WorkerTests.AddNode, test.Cluster.Nodes[0]);
@@ -142,9 +142,8 @@ public sealed class WorkerClusterTests
     [Fact]
     public void Member_that_is_refused_says_so_and_joins_when_there_is_room()
     {
-        var part = new RaftPart<WorkerTable, WorkerCommand, WorkerResult>(
-            "workers", new WorkerStateMachine(new(MembersPerGroup: 1)), WorkersPart.Instance.Queries);
-        using var test = new VirtualCluster(services => services.AddRaft(_ => { }).AddLeasePart(part));
+        var machine = new WorkerStateMachine(new(MembersPerGroup: 1));
+        using var test = new VirtualCluster(services => services.AddRaft(_ => { }).AddLeaseStateMachine(machine));
         var (first, second) = (AddWorker(test, "a"), AddWorker(test, "b"));
 
         Assert.Contains("maximum of 1 members", Assert.Single(test.Use(second, (RaftWorkers workers) => workers.FindProblems())));
@@ -168,7 +167,7 @@ public sealed class WorkerClusterTests
     }
 
     private static (LogIndex Index, WorkerTable State) Read(VirtualCluster test) =>
-        test.Cluster[test.Leader].GetPart(WorkersPart.Instance).ReadStale();
+        test.Cluster[test.Leader].Machines.Get<WorkerTable>().LatestState;
 
     private SimulatedClient AddWorker(VirtualCluster test, string name)
     {

@@ -121,7 +121,7 @@ public sealed class WorkerScheduleTests
         var report = GetReport(new ReportApplied(2, default));
 
         var command = new WorkerCommand.Report(Lease, long.MaxValue, ulong.MaxValue, report.Members, report.Partitions);
-        var bytes = WorkersPart.Instance.StateMachine.CommandSerializer.ToBytes(command).Length;
+        var bytes = WorkerStateMachine.Instance.CommandSerializer.ToBytes(command).Length;
         Assert.InRange(bytes, 400_000, new Limits().MaxCommandBytes / 2);
     }
 

@@ -349,7 +349,7 @@ public sealed class WorkerStateMachineTests
         Wait(seconds: 1);
 
         Assert.Equal((0, 0, 0, 0), (table.Groups.Count, table.Processes.Count, table.MemberCount, table.PartitionCount));
-        Assert.True(machine.GetNextTimer(table).IsNone);
+        Assert.Null(machine.GetNextTimer(table));
     }
 
     [Fact]
@@ -371,8 +371,8 @@ public sealed class WorkerStateMachineTests
         Join(1);
         Join(2);
 
-        var rows = WorkersPart.Instance.Describe(table, default(DateTimeOffset).AddSeconds(75))
-            .SelectMany(part => part.Rows, (part, row) => string.Join(' ', [part.Title, .. row]));
+        var rows = WorkerStateMachine.Instance.Describe(table, default(DateTimeOffset).AddSeconds(75))
+            .SelectMany(table => table.Rows, (table, row) => string.Join(' ', [table.Title, .. row]));
 
         var (one, two) = ($"web-1/Shop/7 00:01:15 {GetLease(1)}", $"web-2/Shop/7 00:01:15 {GetLease(2)}");
         Assert.Equal(
@@ -524,7 +524,7 @@ public sealed class WorkerStateMachineTests
         IEnumerable<int> Find(Func<PartitionRecord, bool> holds) => records.Where(one => holds(one.Record)).Select(one => one.Number);
     }
 
-    private WorkerResult Apply(WorkerCommand command)
+    private TResult Apply<TResult>(ICommand<WorkerTable, TResult> command)
     {
         (table, var result) = machine.Apply(table, command, context);
         return result;

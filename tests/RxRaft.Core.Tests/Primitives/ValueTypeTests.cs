@@ -55,10 +55,10 @@ public class ValueTypeTests
     }
 
     [Fact]
-    public void Session_id_holds_its_part_and_its_index()
+    public void Session_id_holds_its_state_machine_and_its_index()
     {
-        var id = SessionId.Create(partNumber: 2, Index(17));
+        var id = SessionId.Create(machineNumber: 2, Index(17));
 
-        Assert.Equal((2, Index(17), "P2:C17"), (id.PartNumber, id.OpenedAt, id.ToString()));
+        Assert.Equal((2, Index(17), "M2:C17"), (id.MachineNumber, id.OpenedAt, id.ToString()));
     }
 }

@@ -28,8 +28,8 @@ public class ReasonTextTests
             "S2 rejected: it was removed from the cluster, and returns only if an operator adds it ('rxraft add')"
         },
         { new LibraryLevelRaised(2), "Library level raised to 2" },
-        { new FeatureLevelRaised(PartLevel.Main, 2), "Feature level raised to 2" },
-        { new FeatureLevelRaised("locks", 2), "The part 'locks' is active at feature level 2" },
+        { new FeatureLevelRaised(StateMachineLevel.Main, 2), "Feature level raised to 2" },
+        { new FeatureLevelRaised("locks", 2), "The state machine 'locks' is active at feature level 2" },
         { new AddressRecorded(S2, "kv-1.kv:7000"), "The address of S2 is now kv-1.kv:7000" },
         { new CommandFailed(new(7), "it threw"), "Command at #7 failed and changed nothing: it threw" },
         { new ResultsDropped(new(7), "NaN"), "Results in the snapshot at #7 were dropped, so a repeated request may get none: NaN" },

@@ -172,7 +172,11 @@ public class ProtocolOptionsTests
     {
         var settings = new ProtocolOptions
         {
-            MinElectionTimeout = Ms(0), MaxElectionTimeout = Ms(-1), HeartbeatInterval = Ms(0), ClockDriftBound = 2, Seed = null,
+            MinElectionTimeout = Ms(0),
+            MaxElectionTimeout = Ms(-1),
+            HeartbeatInterval = Ms(0),
+            ClockDriftBound = 2,
+            Seed = null,
         };
 
         Assert.Equal(7, settings.FindProblems(S1, Simple([], [])).Count);

@@ -5,13 +5,14 @@ internal static class Releases
 {
     public const int EnoughHeartbeats = 4;
 
-    public static PartSupport MainUpTo(int level) => new(PartLevel.Main, 1, level);
+    public static StateMachineSupport MainUpTo(int level) => new(StateMachineLevel.Main, 1, level);
 
-    public static PartSupport LocksUpTo(int level) => new("locks", 1, level);
+    public static StateMachineSupport LocksUpTo(int level) => new("locks", 1, level);
 
     /// <summary>All members get these state machines, and pass their dry runs.</summary>
-    public static NodeState Deploy(this NodeState state, params PartSupport[] parts) => Seq(S1, S2, S3).Fold(state, (current, member) =>
-        current.WithMember(member, info => info with { Parts = parts, UpgradeDryRun = UpgradeDryRunResult.Passed }));
+    public static NodeState Deploy(this NodeState state, params StateMachineSupport[] machines) =>
+        Seq(S1, S2, S3).Fold(state, (current, member) =>
+            current.WithMember(member, info => info with { StateMachines = machines, UpgradeDryRun = UpgradeDryRunResult.Passed }));
 
     public static NodeState WithHoldAtS3(this NodeState state) => state.WithMember(S3, info => info with { HoldUpgrades = true });
 

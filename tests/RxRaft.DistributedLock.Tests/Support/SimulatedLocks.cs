@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Diagnostics.Metrics;
 using System.Linq;
 using System.Reactive.Concurrency;
+using System.Reactive.Linq;
 using System.Threading;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Reactive.Testing;
@@ -10,25 +11,26 @@ namespace RxRaft.DistributedLock;
 
 /// <summary>Three simulated nodes with the real state machine and expiry, and processes with the real provider, in virtual time.</summary>
 /// <remarks>While time runs, it checks that the group still has every lock that a process believes it holds.</remarks>
-internal sealed class SimulatedLocks : VirtualCluster<LockTable, LockCommand, LockResult>
+internal sealed class SimulatedLocks : VirtualCluster
 {
     public static readonly TimeSpan Expiry = TimeSpan.FromSeconds(10);
 
     private readonly List<SimulatedProcess> processes = [];
 
-    public SimulatedLocks(ulong seed = 1, IMeterFactory? meterFactory = null)
-        : base(Defaults with { Seed = seed }, LockStateMachine.Instance, TableComparer, new SingleThreadScheduler())
+    public SimulatedLocks(ulong seed = 1, IMeterFactory? meterFactory = null) : base(new SingleThreadScheduler())
     {
+        Start(Defaults with { Seed = seed }, LockStateMachine.Instance, TableComparer);
         Metrics = new(meterFactory, NullLoggerFactory.Instance);
         MaxWaitSeconds = 1;
 
         // With the context of xunit, continuations would leave this thread.
         SynchronizationContext.SetSynchronizationContext(null);
-        StartedNodes.Subscribe(node =>
+        Cluster.Events.OfType<SimulationEvent.Started>().Select(started => started.Node).StartWith(Cluster.RunningNodes).Subscribe(id =>
         {
-            Monitors[node.Id] = new(LockStateMachine.Instance, Scheduler);
-            Monitors[node.Id].Start(node);
-            node.States.WithIndex().Subscribe(applied => Latest = applied.Index > Latest.Index ? applied : Latest, _ => { });
+            var node = Cluster[id].Machines.Get<LockTable>();
+            Monitors[id] = new(LockStateMachine.Instance, Scheduler);
+            Monitors[id].Start(node);
+            node.Client.States.WithIndex().Subscribe(applied => Latest = applied.Index > Latest.Index ? applied : Latest, _ => { });
         });
         Scheduler.SchedulePeriodic(TimeSpan.FromMilliseconds(1), CheckHeldLocks);
         AwaitLeader();
@@ -40,7 +42,7 @@ internal sealed class SimulatedLocks : VirtualCluster<LockTable, LockCommand, Lo
             && one.Leases.Entries.Values.Zip(other.Leases.Entries.Values, AreEqual).All(isEqual => isEqual),
         table => table.Requests.Values.Aggregate(table.Leases.LastToken.GetHashCode(), HashCode.Combine));
 
-    public Dictionary<NodeId, LeaseMonitor<LockTable, LockCommand, LockResult>> Monitors { get; } = [];
+    public Dictionary<NodeId, LeaseMonitor<LockTable>> Monitors { get; } = [];
 
     public LockMetrics Metrics { get; }
 

@@ -34,13 +34,13 @@ internal sealed class SimulatedProcess
 
     public bool LosesReplies { get; set; }
 
-    public Func<LockCommand, TimeSpan> CommandDelay { get; set; } = _ => TimeSpan.FromMilliseconds(1);
+    public Func<ICommand<LockTable>, TimeSpan> CommandDelay { get; set; } = _ => TimeSpan.FromMilliseconds(1);
 
     /// <summary>Renewals in the memory of the leader still work.</summary>
     public bool LosesProposals { get; set; }
 
     /// <summary>Comes on top of <see cref="ReplyDelay"/>.</summary>
-    public Func<LockCommand, TimeSpan> ExtraReplyDelay { get; set; } = _ => TimeSpan.Zero;
+    public Func<ICommand<LockTable>, TimeSpan> ExtraReplyDelay { get; set; } = _ => TimeSpan.Zero;
 
     public TimeSpan ReplyDelay { get; set; } = TimeSpan.FromMilliseconds(1);
 
@@ -80,12 +80,12 @@ internal sealed class SimulatedProcess
     private Task<bool> ReadAsync(CancellationToken cancellationToken) =>
         SendAsync(new LockCommand.ForLeases(new LeaseCommand.Expire()), _ => Task.FromResult(true), cancellationToken);
 
-    private Task<LockResult> ProposeAsync(LockCommand command, CancellationToken cancellationToken) => SendAsync(
+    private Task<T> ProposeAsync<T>(ICommand<LockTable, T> command, CancellationToken cancellationToken) => SendAsync(
         command,
-        leader => LosesProposals ? new TaskCompletionSource<LockResult>().Task : group[leader].ProposeAsync(command),
+        leader => LosesProposals ? new TaskCompletionSource<T>().Task : group.Cluster.GetClient<LockTable>(leader).ProposeAsync(command),
         cancellationToken);
 
-    private Task<T> SendAsync<T>(LockCommand command, Func<NodeId, Task<T>> execute, CancellationToken cancellationToken)
+    private Task<T> SendAsync<T>(ICommand<LockTable> command, Func<NodeId, Task<T>> execute, CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<T>(cancellationToken);
 
@@ -96,7 +96,7 @@ internal sealed class SimulatedProcess
         return reply.Task;
     }
 
-    private async Task DeliverAsync<T>(LockCommand command, Func<NodeId, Task<T>> execute, TaskCompletionSource<T> reply)
+    private async Task DeliverAsync<T>(ICommand<LockTable> command, Func<NodeId, Task<T>> execute, TaskCompletionSource<T> reply)
     {
         if (group.Cluster.Leader is not { } leader) return;
 

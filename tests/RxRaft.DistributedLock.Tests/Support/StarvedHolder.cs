@@ -20,7 +20,7 @@ internal static class StarvedHolder
         var handle = host.Services.GetRequiredService<RaftLockProvider>().CreateLock("a").Acquire();
         var lost = CancellationTokenSource.CreateLinkedTokenSource(handle.HandleLostToken).Token;
         GiveUpLeadership(host);
-        if (host.Services.GetService<RaftNode>() is { } node) BlockAfterAwait(node);
+        if (host.Services.GetService<IRaftNode>() is { } node) BlockAfterAwait(node);
         BlockThreadPool();
         var probe = Task.Run(() => { });
         Console.WriteLine("held");
@@ -43,17 +43,17 @@ internal static class StarvedHolder
     /// <summary>So the renewals go to another voter first, if there is one.</summary>
     private static void GiveUpLeadership(IHost host)
     {
-        var node = host.Services.GetService<RaftNode>();
+        var node = host.Services.GetService<IRaftNode>() is null ? null : host.Services.GetNode();
         while (node?.Status is { Role: NodeRole.Leader, Membership.Voters.Count: > 1 }) node.TransferLeadershipAsync(new(2)).Wait();
     }
 
-    private static void BlockAfterAwait(RaftNode node)
+    private static void BlockAfterAwait(IRaftNode node)
     {
         var (never, blocked) = (new ManualResetEvent(false), new ManualResetEvent(false));
         _ = Task.Run(async () =>
         {
             // An answer that is already there does not move the caller.
-            while (Thread.CurrentThread.IsThreadPoolThread) await node.GetPart(LockStateMachine.Part).ReadStateAsync();
+            while (Thread.CurrentThread.IsThreadPoolThread) await node.GetClient<LockTable>().ReadStateAsync();
             blocked.Set();
             never.WaitOne();
         });

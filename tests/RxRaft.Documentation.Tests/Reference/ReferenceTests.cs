@@ -52,7 +52,7 @@ public sealed class ReferenceTests
         [
             $"## {instrument.Name}",
             $"{instrument.GetType().Name.Replace("Observable", "").Split('`')[0]}, in `{instrument.Unit}`. {instrument.Description}.",
-            .. tags.Where(tag => tag.Instrument == instrument && tag.Name is not ("rxraft.part.name" or "rxraft.query.name"))
+            .. tags.Where(tag => tag.Instrument == instrument && tag.Name is not ("rxraft.state_machine" or "rxraft.query.name"))
                 .GroupBy(tag => tag.Name, tag => $"`{tag.Value}`")
                 .Select(values => $"The attribute `{values.Key}` is one of {string.Join(", ", values)}."),
         ];

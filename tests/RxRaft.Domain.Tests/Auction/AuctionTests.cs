@@ -75,13 +75,13 @@ public sealed class AuctionTests
 
     [Fact]
     public void Crash_point_test_knows_about_deadlines_too() => Assert.Null(
-        new CrashPointTest<House, ICommand<House>, RaftResult>(CreateWorkload(TimeSpan.FromSeconds(0.05))).Run(1, default).Failure);
+        new CrashPointTest<House>(CreateWorkload(TimeSpan.FromSeconds(0.05))).Run(1, default).Failure);
 
     [Fact]
     public void Upgrade_test_reaches_all_timers_and_names_the_commands_that_it_never_applied()
     {
         var month = TimeSpan.FromDays(30);
-        var workload = new WorkloadDefinition<House>(new AuctionHouse(), (random, _, house) =>
+        var workload = new Workload<House>(new AuctionHouse(), (random, _, house) =>
             Choose(random, house, month) is not (Watch or Retract) and var command ? command : new Register(Ada, 1));
 
         var result = RollingUpgradeTest.Run(workload, workload);
@@ -105,11 +105,11 @@ public sealed class AuctionTests
     }
 
     private static void AddNode(IServiceCollection services) =>
-        services.AddRaft(_ => { }, new AuctionHouse()).ServeClients(AuctionHouse.BestBid, AuctionHouse.Credit);
+        services.AddRaft(_ => { }).AddStateMachine(new AuctionHouse()).ServeClients();
 
-    private static void AddWeb(IServiceCollection services) => services.AddRaftClient(_ => { }, new AuctionHouse());
+    private static void AddWeb(IServiceCollection services) => services.AddRaftClient(_ => { }).AddStateMachine(new AuctionHouse());
 
-    private static WorkloadDefinition<House> CreateWorkload(TimeSpan duration) =>
+    private static Workload<House> CreateWorkload(TimeSpan duration) =>
         new(new AuctionHouse(), (random, _, house) => Choose(random, house, duration));
 
     private static ICommand<House> Choose(SeededRandom random, House house, TimeSpan duration)
@@ -132,7 +132,7 @@ public sealed class AuctionTests
     {
         public override int MaxFeatureLevel => 2;
 
-        public override (House, RaftResult) Apply(House state, ICommand<House> command, ApplyContext context)
+        public override (House, TResult) Apply<TResult>(House state, ICommand<House, TResult> command, ApplyContext context)
         {
             var (next, result) = base.Apply(state, command, context);
             var isCharged = command.GetType() == charged && !ReferenceEquals(next, state);

@@ -55,7 +55,7 @@ internal sealed record House(Map<LotId, Lot> Lots, ImmutableDictionary<BidderId,
         (decision.Map(done => done.House).IfLeft(this), decision.Map(done => done.Result));
 }
 
-internal class AuctionHouse : JsonStateMachine<House>
+internal class AuctionHouse : RaftStateMachine<House>
 {
     public static readonly RaftQuery<House, LotId, Option<Bid>> BestBid =
         new("best", (house, id) => house.Lots.Find(id).Bind(lot => lot.Best));
@@ -64,7 +64,7 @@ internal class AuctionHouse : JsonStateMachine<House>
 
     public override House InitialState => new(Empty, []);
 
-    public override Option<Timer<ICommand<House>>> GetNextTimer(House house) =>
+    public override RaftTimer<House>? GetNextTimer(House house) =>
         house.Lots.AsEnumerable().Filter(lot => lot.Value.IsPending).OrderBy(lot => lot.Value.Until).HeadOrNone()
-            .Map(lot => At(lot.Value.Until, lot.Value.Phase is Phase.Open ? new Close(lot.Key) : new Forfeit(lot.Key)));
+            .Map(lot => At(lot.Value.Until, lot.Value.Phase is Phase.Open ? new Close(lot.Key) : new Forfeit(lot.Key))).ToNullable();
 }

@@ -15,23 +15,20 @@ namespace RxRaft.Domain.Values;
 /// <param name="show">Gives all data of a value as text. It decides what is equal, so that RxRaft does not judge itself.</param>
 internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOptions? json, bool isMutable)
 {
-    private readonly Machine machine = new(json, isMutable);
+    private readonly Machine machine = new(json, isMutable, show);
+    private readonly JsonSerializerOptions given = json ?? JsonSerializerOptions.Default;
     private readonly Courier courier = new();
     private readonly Seq<int> ports = FreePorts.GetPorts(3);
-    private readonly RaftQuery<State, T, string> argument = new("argument", (_, sent) => show(sent));
-    private readonly RaftQuery<State, T> answer = new("answer", state => state.Stored!.Value);
-
-    private readonly FeedFilter<State, ICommand<State>, RaftResult, T> filter =
-        new("filter", (state, sent) => state with { Note = show(sent) }, (_, _, _) => true);
 
     /// <summary>The simulator compares and hashes the states and results of three nodes, also after snapshots.</summary>
     public void Simulate()
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1)
-            .WithServices((_, services) => Complete(services.AddRaft(_ => { }, machine)));
+            .WithServices((_, services) => Complete(services.AddRaft(_ => { })));
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(3));
-        foreach (var node in cluster.Nodes) Expect("simulated", cluster.Await(cluster.GetNode<State>(node).ProposeAsync(new Store(value))));
+        foreach (var node in cluster.Nodes)
+            Expect("simulated", cluster.Await(cluster.GetClient<State>(node).ProposeAsync(new Store(value))));
         Assert.All(cluster.Nodes, node => Assert.Empty(cluster[node].Status.Alarms));
     }
 
@@ -40,29 +37,30 @@ internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOp
     {
         await using (var node = await StartNodeAsync(data))
         {
-            await using var web = await StartAsync(ports[2], services =>
-                services.AddRaftClient(options => (options.Cluster, options.Addresses) = ("values", [$"127.0.0.1:{ports[0]}"]), machine));
+            await using var web = await StartAsync(ports[2], services => services
+                .AddRaftClient(options => (options.Cluster, options.Addresses) = ("values", [$"127.0.0.1:{ports[0]}"]))
+                .AddStateMachine(machine));
             await VisitAsync(node, "local");
             await VisitAsync(web, "remote");
             Expect("outbox", await courier.Received.Task);
 
             var shown = await RunToolAsync("state", "--url", node.Urls.Single());
-            Expect("rxraft state", machine.StateSerializer.Deserialize(Encoding.UTF8.GetBytes(shown)).Stored!.Value);
+            Expect("rxraft state", Read<State>(Encoding.UTF8.GetBytes(shown)).Stored!.Value);
         }
 
         var log = await RunToolAsync("log", "--json", "--from", "1", "--data", data);
         var rows = log.Trim().Split('\n').Select(row => JsonElement.Parse(row));
         var logged = rows.First(row => row.TryGetProperty("bytes", out _)).GetProperty("bytes").GetBytesFromBase64();
-        Expect("rxraft log", ((Store)machine.CommandSerializer.Deserialize(logged)).Value);
+        Expect("rxraft log", ((Store)Read<ICommand<State>>(logged)).Value);
 
         foreach (var source in new[] { "log", "snapshot" })
         {
             await using var restarted = await StartNodeAsync(data);
-            var node = restarted.Services.GetRequiredService<RaftNode<State>>();
-            Expect($"state from the {source}", (await node.ReadStateAsync()).Stored!.Value);
-            Expect($"result from the {source}", await node.ProposeAsync(new Store(value), "local"));
+            var client = restarted.Services.GetRequiredService<IRaftClient<State>>();
+            Expect($"state from the {source}", (await client.ReadStateAsync()).Stored!.Value);
+            Expect($"result from the {source}", await client.ProposeAsync(new Store(value), "local"));
             await restarted.Services.GetRequiredService<RaftOperations>().TakeSnapshotAsync();
-            Assert.Empty(node.Status.Alarms);
+            Assert.Empty(restarted.Services.GetRequiredService<IRaftNode>().Status.Alarms);
         }
     }
 
@@ -70,22 +68,22 @@ internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOp
     {
         var client = app.Services.GetRequiredService<IRaftClient<State>>();
         await client.ReadStateAsync();
-        var start = (await client.ObserveChanges().FirstAsync()).Position;
+        var start = (await client.ObserveFeed().FirstAsync()).Position;
 
         Expect($"{side} result", await client.ProposeAsync(new Store(value), side));
         Expect($"{side} state", (await client.ReadStateAsync()).Stored!.Value);
-        Expect($"{side} answer", await client.ReadAsync(answer));
-        Expect($"{side} stale answer", (await client.ReadStaleAsync(answer)).Result);
-        Expect($"{side} observed answer", await client.Observe(answer).FirstAsync());
-        ExpectText($"{side} argument", await client.ReadAsync(argument, value));
-        ExpectText($"{side} observed argument", await client.Observe(argument, value).FirstAsync());
-        var reset = await client.ObserveChanges(filter, value).OfType<FeedItem<State, ICommand<State>, RaftResult>.Reset>().FirstAsync();
+        Expect($"{side} answer", await client.ReadAsync(machine.Answer));
+        Expect($"{side} stale answer", (await client.ReadStaleAsync(machine.Answer)).Result);
+        Expect($"{side} observed answer", await client.Observe(machine.Answer).FirstAsync());
+        ExpectText($"{side} argument", await client.ReadAsync(machine.Argument.For(value)));
+        ExpectText($"{side} observed argument", await client.Observe(machine.Argument.For(value)).FirstAsync());
+        var reset = await client.ObserveFeed(machine.Filter.For(value)).OfType<FeedItem<State>.Reset>().FirstAsync();
         ExpectText($"{side} filter", reset.State.Note);
 
-        var applied = client.ObserveChanges(start).OfType<FeedItem<State, ICommand<State>, RaftResult>.Applied>();
+        var applied = client.ObserveFeed(start).OfType<FeedItem<State>.Applied>();
         var stored = await applied.FirstAsync(item => item.Command is Store);
         Expect($"{side} command in the feed", ((Store)stored.Command).Value);
-        Expect($"{side} result in the feed", stored.Result.For((Store)stored.Command));
+        Expect($"{side} result in the feed", (T)stored.Result!);
         Expect($"{side} timer", (await applied.Select(item => item.Command).OfType<Fire>().FirstAsync()).Value);
 
         using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
@@ -93,7 +91,7 @@ internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOp
         await using var events = SseParser.Create(response).EnumerateAsync().GetAsyncEnumerator();
         Expect($"{side} reset in a browser", (await ReadEventAsync<Box>("reset")).Value);
         await client.ProposeAsync(new Store(value));
-        Expect($"{side} result in a browser", (await ReadEventAsync<RaftResult>("applied")).For(new Store(value)));
+        Expect($"{side} result in a browser", await ReadEventAsync<T>("applied"));
 
         async Task<TData> ReadEventAsync<TData>(string name)
         {
@@ -104,12 +102,16 @@ internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOp
         }
     }
 
+    private TValue Read<TValue>(byte[] bytes) =>
+        new SystemTextJsonSerializer<TValue>(new JsonSerializerOptions(given).AddConvertersOf(machine)).Deserialize(bytes);
+
     private void Expect(string place, T arrived) => ExpectText(place, show(arrived));
 
     private void ExpectText(string place, string arrived) => Assert.Equal($"{place}: {show(value)}", $"{place}: {arrived}");
 
-    private void Complete(RaftBuilder<State, ICommand<State>, RaftResult> raft) => raft
-        .ServeClients(argument, answer, filter).AddOutbox<T, Handler>(state => state.Unsent, key => new MarkSent(key))
+    private void Complete(RaftBuilder raft) => raft
+        .AddStateMachine(machine, own => own.AddOutbox<T, Handler>(state => state.Unsent, key => new MarkSent(key)))
+        .ServeClients()
         .Services.AddSingleton(courier);
 
     private Task<WebApplication> StartNodeAsync(string data) => StartAsync(ports[1], services => Complete(services.AddRaft(
@@ -118,8 +120,7 @@ internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOp
             (options.Cluster, options.Id, options.DataDirectory, options.Listen) = ("values", 1, data, $"127.0.0.1:{ports[0]}");
             options.Peers["1"] = options.Listen;
             options.Protocol = ProtocolOptions.Paper;       // for short elections
-        },
-        machine)));
+        })));
 
     private static async Task<WebApplication> StartAsync(int port, Action<IServiceCollection> addRaft)
     {
@@ -129,7 +130,7 @@ internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOp
         addRaft(builder.Services);
 
         var app = builder.Build();
-        if (app.Services.GetService<RaftOperations>() is not null) app.MapRaft(new() { OperatorPolicy = "all", PartsPolicy = "all" });
+        if (app.Services.GetService<RaftOperations>() is not null) app.MapRaft(new() { OperatorPolicy = "all", DataPolicy = "all" });
         app.MapRaftFeed<State>("/events", (state, _) => state.Stored, (item, _) => item.Command is Store ? item.Result : null);
         await app.StartAsync();
         return app;
@@ -166,15 +167,23 @@ internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOp
     }
 
     [JsonDerivedType(typeof(SoldOut), "sold-out")]
-    private sealed class Machine(JsonSerializerOptions? json, bool isMutable)
-        : JsonStateMachine<State>(json, [typeof(Store), typeof(Fire), typeof(MarkSent)])
+    private sealed class Machine(JsonSerializerOptions? json, bool isMutable, Func<T, string> show)
+        : RaftStateMachine<State>(json, [typeof(Store), typeof(Fire), typeof(MarkSent)])
     {
+        public RaftQuery<State, T, string> Argument { get; } = new("argument", (_, sent) => show(sent));
+
+        public RaftQuery<State, T> Answer { get; } = new("answer", state => state.Stored!.Value);
+
+        public FeedFilter<State, T> Filter { get; } = new("filter", (state, sent) => state with { Note = show(sent) }, (_, _, _) => true);
+
+        public override IEnumerable<RaftQuery> Queries => [Argument, Answer, Filter];
+
         public override State InitialState => new(Stored: null, IsDue: false, new("values"), Note: "");
 
         public override bool AllowsMutableTypes => isMutable;
 
-        public override Option<Timer<ICommand<State>>> GetNextTimer(State state) =>
-            state.IsDue ? At(TimeSpan.Zero, new Fire(state.Stored!.Value)) : None;
+        public override RaftTimer<State>? GetNextTimer(State state) =>
+            state.IsDue ? At(TimeSpan.Zero, new Fire(state.Stored!.Value)) : null;
     }
 
     private sealed class Courier

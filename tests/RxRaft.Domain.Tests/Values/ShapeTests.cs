@@ -133,14 +133,14 @@ public sealed class ShapeTests
         AssertRefused(new Idle<Outbox<T>?, int, int>(), "state");
         AssertRefused(new Idle<int, T, int>(), "command");
         AssertRefused(new Idle<int, int, T>(), "result");
-        AssertRefused(new Idle<int, int, int>(), "argument", new RaftQuery<int, T, int>("query", (state, _) => state));
-        AssertRefused(new Idle<int, int, int>(), "result", new RaftQuery<int, T>("query", _ => default!));
-        AssertRefused(new Idle<int, int, int>(), "argument", new FeedFilter<int, int, int, T>("filter", (state, _) => state, (_, _) => []));
+        AssertRefused(new Idle<int, int, int>(new RaftQuery<int, T, int>("query", (state, _) => state)), "argument");
+        AssertRefused(new Idle<int, int, int>(new RaftQuery<int, T>("query", _ => default!)), "result");
+        AssertRefused(new Idle<int, int, int>(new FeedFilter<int, T>("filter", (state, _) => state, (_, _) => [])), "argument");
 
-        void AssertRefused<TState, TCommand, TResult>(Idle<TState, TCommand, TResult> machine, string path, params RaftQuery[] queries)
+        void AssertRefused<TState>(RaftStateMachine<TState> machine, string path)
         {
             var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1)
-                .WithServices((_, services) => services.AddRaft(_ => { }, machine).ServeClients(queries));
+                .WithServices((_, services) => services.AddRaft(_ => { }).AddStateMachine(machine).ServeClients());
             using var cluster = new SimulatedCluster(options, new TestScheduler());
 
             var refusal = Assert.ThrowsAny<Exception>(() => cluster.Start().RunFor(TimeSpan.FromSeconds(1))).GetBaseException().Message;
@@ -165,13 +165,21 @@ public sealed class ShapeTests
         }
     }
 
-    private sealed class Idle<TState, TCommand, TResult> : JsonStateMachine<TState, TCommand, TResult>
+    /// <summary>Has one command, with a member and a result of the given types.</summary>
+    private sealed class Idle<TState, TMember, TResult>(params RaftQuery[] queries)
+        : RaftStateMachine<TState>(commandTypes: [typeof(Ignore)])
     {
         public override TState InitialState => default!;
 
         public override bool AllowsMutableTypes => true;
 
-        public override (TState, TResult) Apply(TState state, TCommand command, ApplyContext context) => (state, default!);
+        public override IEnumerable<RaftQuery> Queries => queries;
+
+        [RaftCommand("ignore")]
+        private sealed record Ignore(TMember Value) : ICommand<TState, TResult>
+        {
+            public (TState, TResult) Apply(TState state, ApplyContext context) => (state, default!);
+        }
     }
 
     private sealed class Converter<T, TJson>(Func<T, TJson> write, Func<TJson, T> read) : JsonConverter<T>

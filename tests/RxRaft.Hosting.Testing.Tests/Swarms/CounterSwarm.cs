@@ -12,15 +12,14 @@ internal static class CounterSwarm
     public static Swarm WithCounter(this Swarm swarm, int nodes = 1, Action<RaftBuilder>? register = null) =>
         swarm.Without(Faults.Default).WithNodes(nodes, (_, services) =>
         {
-            var raft = services.AddRaft(_ => { }, new Counter()).ServeClients();
+            var raft = services.AddRaft(_ => { }).AddStateMachine(new Counter()).ServeClients();
             register?.Invoke(raft);
         });
 
     public static Swarm WithCounterClients(this Swarm swarm, int count) =>
-        swarm.WithClients(count, services => services.AddRaftClient(_ => { }, new Counter()));
+        swarm.WithClients(count, services => services.AddRaftClient(_ => { }).AddStateMachine(new Counter()));
 
-    public static Task<int> IncrementAsync(IServiceProvider services) =>
-        services.GetRequiredService<IRaftClient<int, int, int>>().ProposeAsync(1);
+    public static Task<int> IncrementAsync(IServiceProvider services) => services.GetPlainClient<int, int, int>().ProposeAsync(1);
 
     /// <summary>Returns a fault that lasts in every seed.</summary>
     public static Fault MakeLasting(Fault fault) => new(fault.Name, incident =>

@@ -46,7 +46,7 @@ public sealed class FaultTests
 
         Swarm.Run(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(Faults.ScaleUp).WithRequests(services =>
         {
-            var state = services.GetRequiredService<RaftNode>().State;
+            var state = services.GetNode().State;
             if (state.Role is Role.Leader) sizes.Add(state.Configuration.Members.Count(state.Configuration.IsVoter));
             return IncrementAsync(services);
         }));
@@ -61,7 +61,7 @@ public sealed class FaultTests
 
         Swarm.Run(seed: 1, swarm => swarm.WithCounter().With(Faults.TimeoutChange).WithRequests(services =>
         {
-            timeouts.Add(services.GetRequiredService<RaftNode>().State.Options.MinElectionTimeout);
+            timeouts.Add(services.GetNode().State.Options.MinElectionTimeout);
             return IncrementAsync(services);
         }));
 

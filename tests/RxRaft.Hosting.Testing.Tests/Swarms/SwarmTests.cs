@@ -13,7 +13,7 @@ public sealed class SwarmTests
 {
     private static readonly Fault[] Harmless = [.. "abcdefg".Select(name => new Fault($"harmless {name}", _ => { }))];
 
-    private static readonly WorkloadDefinition<int, int, int> Workload = new(new Counter(), (_, _, _) => 1);
+    private static readonly Workload<int> Workload = new(new Counter(), (_, _, _) => new Plain<int, int, int>(1));
 
     [Fact]
     public void Seed_repeats_its_trace()
@@ -76,7 +76,7 @@ public sealed class SwarmTests
     [Fact]
     public void Workload_reports_a_state_machine_that_is_not_deterministic()
     {
-        var workload = new WorkloadDefinition<Guid, int, int>(new RandomStateMachine(), (_, _, _) => 1);
+        var workload = new Workload<Guid>(new RandomStateMachine(), (_, _, _) => new Plain<Guid, int, int>(1));
 
         var failure = Assert.Throws<SwarmFailedException>(() => Swarm.Run(seed: 1, swarm => swarm.WithWorkload(workload)));
 
@@ -153,7 +153,7 @@ public sealed class SwarmTests
         }
     }
 
-    private sealed class RandomStateMachine : JsonStateMachine<Guid, int, int>
+    private sealed class RandomStateMachine : PlainStateMachine<Guid, int, int>
     {
         public override Guid InitialState => Guid.Empty;
 

@@ -31,7 +31,7 @@ public sealed class WorkTests
     public void Job_that_never_runs_fails_the_test() => AssertBreaks(RuleKind.Liveness, "registered work runs", swarm =>
         swarm.WithCounter().WithClients(1, services => services
             .AddSingleton<Func<Work, Task>>(_ => Task.CompletedTask)
-            .AddRaftClient(_ => { }, new Counter()).AddJob<Work>("report", Nightly)));
+            .AddRaftClient(_ => { }).AddStateMachine(new Counter()).AddJob<Work>("report", Nightly)));
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
@@ -88,8 +88,8 @@ public sealed class WorkTests
     public void Clock_jumps_to_the_timer_of_a_state_machine() => Swarm.Run(seed: 1, swarm =>
     {
         var days = 0;
-        swarm.Without(Faults.Default).WithNodes(1, (_, services) => services.AddRaft(_ => { }, new Calendar()))
-            .WithRequests(async services => days = await services.GetRequiredService<IRaftClient<int, int, int>>().ReadStateAsync())
+        swarm.Without(Faults.Default).WithNodes(1, (_, services) => services.AddRaft(_ => { }).AddStateMachine(new Calendar()))
+            .WithRequests(async services => days = await services.GetPlainClient<int, int, int>().ReadStateAsync())
             .Sometimes("a week has passed", () => days >= 7);
     });
 
@@ -206,12 +206,12 @@ public sealed class WorkTests
         }
     }
 
-    private sealed class Calendar : JsonStateMachine<int, int, int>
+    private sealed class Calendar : PlainStateMachine<int, int, int>
     {
         public override int InitialState => 0;
 
-        public override Option<Timer<int>> GetNextTimer(int days) =>
-            new Timer<int>(new DateTimeOffset(2000, 1, 2, 0, 0, 0, TimeSpan.Zero).AddDays(days), 1);
+        public override RaftTimer<int>? GetNextTimer(int days) =>
+            At(new DateTimeOffset(2000, 1, 2, 0, 0, 0, TimeSpan.Zero).AddDays(days), 1);
 
         public override (int State, int Result) Apply(int days, int command, ApplyContext context) => (days + 1, 0);
     }

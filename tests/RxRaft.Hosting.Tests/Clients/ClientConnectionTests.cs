@@ -35,7 +35,7 @@ public sealed class ClientConnectionTests : IDisposable
     {
         process = new SimulatedSockets(time, seed: 1).StartProcess(IPAddress.Loopback);
         loop = process.StartLoop("test", _ => { });
-        node = new(process) { Part = new(process) };
+        node = new(process) { Named = new(process) };
         requests = node.RequestLimit;
         using var listener = process.Listen(new(process.Host, 0), backlog: 1);
         clientSide = new(process.Connect(listener.LocalEndPoint, loop, () => { }, failure => throw failure), loop);
@@ -89,17 +89,17 @@ public sealed class ClientConnectionTests : IDisposable
     }
 
     [Fact]
-    public void Part_at_its_limit_does_not_refuse_the_commands_of_another()
+    public void State_machine_at_its_limit_does_not_refuse_the_commands_of_another()
     {
         Assert.True(requests.TryTake(new("the client 'shop'", requests.Limit)));
         Connect();
 
         Send(1, new() { Command = new() });
-        Send(1, new() { Command = new(), Part = new() { Name = "locks" } });
+        Send(1, new() { Command = new(), StateMachine = new() { Name = "locks" } });
         Run(100);
 
-        Assert.Equal((0, 1), (node.RequestCount, node.Part!.RequestCount));
-        Assert.Equal(1, node.Part.RequestLimit.GetAmount("the client 'shop'"));
+        Assert.Equal((0, 1), (node.RequestCount, node.Named!.RequestCount));
+        Assert.Equal(1, node.Named.RequestLimit.GetAmount("the client 'shop'"));
     }
 
     [Fact]
@@ -336,7 +336,7 @@ public sealed class ClientConnectionTests : IDisposable
             work.Run();
             return store.Count;
         });
-        cluster.Start(new(1), KeyValueStateMachine.Instance, query);
+        cluster.Start(new(1), new ServingCluster.QueriedStore(query));
         var remote = cluster.Connect();
         var read = remote.ReadAsync(query);
         work.WaitUntilStarted();
@@ -407,7 +407,7 @@ public sealed class ClientConnectionTests : IDisposable
 
         public SharedLimit RequestLimit { get; } = WaitingRequests.CreateLimit(Limits.Default);
 
-        public FakeHandler? Part { get; init; }
+        public FakeHandler? Named { get; init; }
 
         public int ValueCount { get; private set; }
 
@@ -442,8 +442,8 @@ public sealed class ClientConnectionTests : IDisposable
 
         public RequestOutcome.Rejected? FindRejection(ClientVersion client) => null;
 
-        public LanguageExt.Either<RequestOutcome.Rejected, IRequestHandler> GetHandler(string part) =>
-            part == PartLevel.Main ? this : Part!;
+        public LanguageExt.Either<RequestOutcome.Rejected, IRequestHandler> GetHandler(string name) =>
+            name == StateMachineLevel.Main ? this : Named!;
 
         public Reply GetStatus() => new() { Status = new() };
 

@@ -8,8 +8,8 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft.Hosting;
-using Item = RxRaft.FeedItem<LanguageExt.Arr<string>, string, int>;
-using ListClient = RxRaft.IRaftClient<LanguageExt.Arr<string>, string, int>;
+using Item = RxRaft.FeedItem<LanguageExt.Arr<string>>;
+using ListClient = RxRaft.TestSupport.PlainClient<LanguageExt.Arr<string>, string, int>;
 
 namespace RxRaft.Client;
 
@@ -21,8 +21,8 @@ public abstract class ClientContract : IDisposable
     private static readonly RaftQuery<Arr<string>, int> Faulty = new("faulty", _ => throw new FormatException("out of paper"));
     private static readonly RaftQuery<Arr<string>, char, string[]> Find =
         new("find", (lines, first) => [.. lines.Filter(line => line[0] == first)]);
-    private static readonly FeedFilter<Arr<string>, string, int, char> Part =
-        new("part", (lines, first) => lines.Filter(line => line[0] == first), (line, _, first) => line[0] == first);
+    private static readonly FeedFilter<Arr<string>, char> Part =
+        new("part", (lines, first) => lines.Filter(line => line[0] == first), (command, _, first) => GetLine(command)[0] == first);
 
     private readonly IHost node;
     private readonly IHost application;
@@ -35,10 +35,10 @@ public abstract class ClientContract : IDisposable
         var nodeSection = TestOptions.CreateSection(
             [.. both, ("Id", "1"), ("Listen", address), ("Peers:1", address), ("AllowInMemoryStorage", "true")]);
         var clientSection = TestOptions.CreateSection([.. both, ("Addresses:0", address)]);
-        var machine = ListStateMachine.Instance;
-        node = CreateHost(services => services.AddRaft(nodeSection, machine).ServeClients(Count, Unserializable, Faulty, Find, Part));
-        application = isRemote ? CreateHost(services => services.AddRaftClient(clientSection, machine)) : node;
-        client = application.Services.GetRequiredService<ListClient>();
+        var machine = new ListStateMachine { GivenQueries = [Count, Unserializable, Faulty, Find, Part] };
+        node = CreateHost(services => services.AddRaft(nodeSection).AddStateMachine(machine).ServeClients());
+        application = isRemote ? CreateHost(services => services.AddRaftClient(clientSection).AddStateMachine(machine)) : node;
+        client = application.Services.Resolve<ListClient>();
     }
 
     public void Dispose()
@@ -55,8 +55,9 @@ public abstract class ClientContract : IDisposable
 
         Assert.Equal(Array("a1", "b1"), await client.ReadStateAsync());
         Assert.Equal(2, await client.ReadAsync(Count, CancellationToken.None));
-        Assert.Equal(2, (await client.ReadStaleAsync(Count)).Result);
-        Assert.Equal(["b1"], await client.ReadAsync(Find, 'b'));
+        Assert.Equal(2, (await client.Client.ReadStaleAsync(Count)).Result);
+        Assert.Equal(Array("a1", "b1"), (await client.Client.ReadStaleStateAsync()).State);
+        Assert.Equal(["b1"], await client.ReadAsync(Find.For('b')));
     }
 
     [Fact]
@@ -73,8 +74,9 @@ public abstract class ClientContract : IDisposable
         using var hot = new Subject<string>();
         Task[] calls =
         [
-            client.ProposeAsync("a"), client.ProposeInOrder(hot).ToTask(), client.ReadStaleAsync(Count), client.ForgetStreamAsync("file"),
-            client.Observe(Count).FirstAsync(count => count == 2).ToTask(), client.ReadChangesAsync().FirstAsync().AsTask(),
+            client.ProposeAsync("a"), client.ProposeInOrder(hot).ToTask(), client.Client.ReadStaleAsync(Count),
+            client.Client.ForgetStreamAsync("file"), client.Observe(Count).FirstAsync(count => count == 2).ToTask(),
+            client.Client.ReadFeedAsync().FirstAsync().AsTask(),
         ];
         hot.OnNext("b");
         hot.OnCompleted();
@@ -106,7 +108,7 @@ public abstract class ClientContract : IDisposable
 
         await client.ProposeResumable("file", count => Observable.Range((int)count, 2).Select(n => $"{n}")).Timeout(MaxWait).ToTask();
         await client.ProposeResumable("file", count => AsyncEnumerable.Repeat($"{count}", 1)).ToListAsync();
-        await client.ForgetStreamAsync("file");
+        await client.Client.ForgetStreamAsync("file");
         await client.ProposeResumable("file", count => AsyncEnumerable.Repeat($"{count}", 1)).ToListAsync();
 
         Assert.Equal(Array("0", "1", "2", "0"), await client.ReadStateAsync());
@@ -129,7 +131,7 @@ public abstract class ClientContract : IDisposable
     public async Task Result_that_has_not_changed_is_not_repeated()
     {
         await Start("a1");
-        var results = await Record(client.Observe(Find, 'a').Select(latest => string.Concat(latest)));
+        var results = await Record(client.Observe(Find.For('a')).Select(latest => string.Concat(latest)));
         var counts = await Record(client.Observe(Count));
 
         await client.ProposeAsync("b1");
@@ -144,8 +146,8 @@ public abstract class ClientContract : IDisposable
     public async Task Feed_has_the_state_and_then_every_command_that_its_filter_includes()
     {
         await Start("a1", "b1");
-        var all = await Record(client.ObserveChanges().Where(item => item is not Item.CaughtUp));
-        var part = await Record(client.ObserveChanges(Part, 'a').Where(item => item is not Item.CaughtUp));
+        var all = await Record(client.ObserveFeed().Where(item => item is not Item.CaughtUp));
+        var part = await Record(client.Client.ObserveFeed(Part.For('a')).Where(item => item is not Item.CaughtUp));
 
         await client.ProposeAsync("b2");
         await client.ProposeAsync("a2");
@@ -153,9 +155,10 @@ public abstract class ClientContract : IDisposable
 
         Assert.Equal(["a1b1", "b2", "a2"], all.Select(Describe));
         Assert.Equal(["a1", "a2"], part.Select(Describe));
-        Assert.Equal("a2", Describe(await client.ReadChangesAsync(Part, 'a', after: all.First().Position).FirstAsync()));
+        Assert.Equal("a2", Describe(await client.Client.ReadFeedAsync(Part.For('a'), after: all.First().Position).FirstAsync()));
 
-        static string Describe(Item item) => item is Item.Reset reset ? string.Concat(reset.State.ToArray()) : ((Item.Applied)item).Command;
+        static string Describe(Item item) =>
+            item is Item.Reset reset ? string.Concat(reset.State.ToArray()) : GetLine(((Item.Applied)item).Command);
     }
 
     [Fact]
@@ -163,12 +166,12 @@ public abstract class ClientContract : IDisposable
     {
         await Start();
         var query = new RaftQuery<Arr<string>, int>("other", _ => 0);
-        var filter = new FeedFilter<Arr<string>, string, int, int>("other", (lines, _) => lines, (_, _, _) => true);
+        var filter = new FeedFilter<Arr<string>, int>("other", (lines, _) => lines, (_, _, _) => true);
 
         await AssertRejected(
-            RejectionCause.InvalidRequest, "has no query 'other': pass it to ServeClients",
-            client.ReadAsync(query), client.ReadStaleAsync(query), client.Observe(query).ToTask(),
-            client.ObserveChanges(filter, 0).ToTask(), client.ReadChangesAsync(filter, 0).FirstAsync().AsTask());
+            RejectionCause.InvalidRequest, "has no query 'other': make it a public static member of the state machine",
+            client.ReadAsync(query), client.Client.ReadStaleAsync(query), client.Observe(query).ToTask(),
+            client.Client.ObserveFeed(filter.For(0)).ToTask(), client.Client.ReadFeedAsync(filter.For(0)).FirstAsync().AsTask());
     }
 
     [Fact]
@@ -186,7 +189,7 @@ public abstract class ClientContract : IDisposable
     public async Task Disposal_completes_observations_and_ends_requests(bool hasStarted)
     {
         Task[] ends =
-            [client.States.Count().ToTask(), client.ObserveChanges().Count().ToTask(), client.ReadChangesAsync().CountAsync().AsTask()];
+            [client.States.Count().ToTask(), client.ObserveFeed().Count().ToTask(), client.Client.ReadFeedAsync().CountAsync().AsTask()];
         if (hasStarted) await Start("a");
 
         await ((IAsyncDisposable)application).DisposeAsync();
@@ -201,6 +204,8 @@ public abstract class ClientContract : IDisposable
         add(builder.Services);
         return builder.Build();
     }
+
+    private static string GetLine(ICommand<Arr<string>> command) => ((Plain<string>)command).Value;
 
     /// <summary>Waits for the first value. The result grows with later ones.</summary>
     private static async Task<ConcurrentQueue<T>> Record<T>(IObservable<T> source)

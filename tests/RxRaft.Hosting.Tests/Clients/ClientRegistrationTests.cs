@@ -27,23 +27,25 @@ public sealed class ClientRegistrationTests
     [InlineData("Tls:CertificatePath", "no.pem", "Tls:CertificatePath is 'no.pem': the file does not exist")]
     public async Task Invalid_option_fails_the_start_and_names_its_client(string name, string? value, string error)
     {
+        var other = new ConfigurationBuilder().AddCommandLine(["Other:Cluster=other", "Other:Addresses:0=127.0.0.1:2"]).Build();
         using var host = ClientContract.CreateHost(services => services
-            .AddRaftClient(TestOptions.CreateSection(Valid), KeyValueStateMachine.Instance).Services
-            .AddRaftClient(TestOptions.CreateSection([.. Valid, (name, value)]), ListStateMachine.Instance));
+            .AddRaftClient(other.GetSection("Other")).AddStateMachine(KeyValueStateMachine.Instance).Services
+            .AddRaftClient(TestOptions.CreateSection([.. Valid, (name, value)])).AddStateMachine(ListStateMachine.Instance));
 
         var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
 
-        Assert.StartsWith($"Raft client of ListStateMachine: {error}", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"Raft client in the section 'Raft': {error}", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Node_and_client_for_one_state_machine_are_refused()
     {
-        var services = new ServiceCollection().AddRaft(_ => { }, ListStateMachine.Instance).Services;
+        var services = new ServiceCollection().AddRaft(_ => { }).AddStateMachine(ListStateMachine.Instance).Services;
 
-        var failure = Assert.Throws<InvalidOperationException>(() => services.AddRaftClient(_ => { }, ListStateMachine.Instance));
+        var failure = Assert.Throws<InvalidOperationException>(
+            () => services.AddRaftClient(_ => { }).AddStateMachine(ListStateMachine.Instance));
 
-        Assert.Contains("call only one of", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("add each state machine once, to a node or to a client", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -64,8 +66,8 @@ public sealed class ClientRegistrationTests
     [Fact]
     public async Task Request_before_the_start_of_the_host_starts_the_node_once()
     {
-        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
-        var client = hosts.GetService<IRaftClient<Arr<string>, string, int>>();
+        await using var hosts = HostCluster.Create(1, ListNodes.Register);
+        var client = hosts.GetService<PlainClient<Arr<string>, string, int>>();
 
         Assert.Equal(1, await client.ProposeAsync("early"));
         await hosts.First.StartAsync();
@@ -76,8 +78,8 @@ public sealed class ClientRegistrationTests
     public async Task Request_before_the_start_gets_the_same_failure_as_the_host()
     {
         using var host = ClientContract.CreateHost(services =>
-            services.AddRaft(TestOptions.CreateSection(TestOptions.Required), ListStateMachine.Instance));
-        var client = host.Services.GetRequiredService<IRaftClient<Arr<string>, string, int>>();
+            services.AddRaft(TestOptions.CreateSection(TestOptions.Required)).AddStateMachine(ListStateMachine.Instance));
+        var client = host.Services.GetPlainClient<Arr<string>, string, int>();
 
         var failure = await Assert.ThrowsAsync<ArgumentException>(() => client.ProposeAsync("early"));
 
@@ -93,7 +95,7 @@ public sealed class ClientRegistrationTests
         using var host = ClientContract.CreateHost(services => services
             .Configure<HostOptions>(options => options.ServicesStartConcurrently = options.ServicesStopConcurrently = isConcurrent)
             .AddSingleton<Announcer>().AddHostedService(provider => provider.GetRequiredService<Announcer>())
-            .AddRaft(CreateNodeSection($"{FreePorts.GetEndPoint()}"), ListStateMachine.Instance));
+            .AddRaft(CreateNodeSection($"{FreePorts.GetEndPoint()}")).AddStateMachine(ListStateMachine.Instance));
 
         await host.StartAsync();
         await host.StopAsync();
@@ -107,15 +109,15 @@ public sealed class ClientRegistrationTests
         var address = $"{FreePorts.GetEndPoint()}";
         var section = TestOptions.CreateSection(("Cluster", "test"), ("Addresses:0", address), ("RequestTimeout", "00:01:00"));
         using var client = ClientContract.CreateHost(services =>
-            services.AddRaftClient(section, ListStateMachine.Instance).Services.AddHealthChecks().AddRaftLiveness()
+            services.AddRaftClient(section).AddStateMachine(ListStateMachine.Instance).Services.AddHealthChecks().AddRaftLiveness()
                 .AddRaftReadiness(HealthStatus.Unhealthy));
         using var node = ClientContract.CreateHost(services =>
-            services.AddRaft(CreateNodeSection(address), ListStateMachine.Instance).ServeClients());
+            services.AddRaft(CreateNodeSection(address)).AddStateMachine(ListStateMachine.Instance).ServeClients());
         var health = client.Services.GetRequiredService<HealthCheckService>();
 
         var alone = (await health.CheckHealthAsync()).Entries;
         await node.StartAsync();
-        await client.Services.GetRequiredService<IRaftClient<Arr<string>, string, int>>().ProposeAsync("a");
+        await client.Services.GetPlainClient<Arr<string>, string, int>().ProposeAsync("a");
 
         Assert.Equal((HealthStatus.Healthy, HealthStatus.Unhealthy), (alone["raft-live"].Status, alone["raft-ready"].Status));
         Assert.StartsWith("test: no leader is known", alone["raft-ready"].Description, StringComparison.Ordinal);
@@ -126,15 +128,16 @@ public sealed class ClientRegistrationTests
         ("Cluster", "test"), ("Id", "1"), ("Listen", address), ("Peers:1", address), ("AllowInMemoryStorage", "true"),
         ("MinElectionTimeout", "00:00:00.100"), ("RequestTimeout", "00:01:00"));
 
-    private sealed class Announcer(IRaftClient<Arr<string>, string, int> client) : IHostedService
+    private sealed class Announcer(IRaftClient<Arr<string>> client) : IHostedService
     {
         public Arr<string> LastState { get; private set; }
 
-        public Task StartAsync(CancellationToken cancellationToken) => client.ProposeAsync("started", cancellationToken);
+        public Task StartAsync(CancellationToken cancellationToken) =>
+            client.ProposeAsync(ListStateMachine.Instance.Wrap("started"), cancellationToken);
 
         public async Task StopAsync(CancellationToken cancellationToken)
         {
-            await client.ProposeAsync("stopped", cancellationToken);
+            await client.ProposeAsync(ListStateMachine.Instance.Wrap("stopped"), cancellationToken);
             LastState = await client.ReadStateAsync(cancellationToken);
         }
     }

@@ -30,7 +30,7 @@ public sealed class ClientTlsTests
 
         await client.ProposeAsync(new KeyValueCommand.Put("x", "1"));
 
-        Assert.Equal("1", await client.ReadAsync(ServingCluster.Get, "x"));
+        Assert.Equal("1", await client.ReadAsync(ServingCluster.Get.For("x")));
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class ClientTlsTests
 
         Save(CertificateUsage.Server);
         await problem.Task.WaitAsync(MaxWait);
-        var refusals = client.Alarms.Where(alarms => alarms.Any(alarm => alarm.Kind == AlarmKind.CertificateRefused));
+        var refusals = client.GetOwner().Alarms.Where(alarms => alarms.Any(alarm => alarm.Kind == AlarmKind.CertificateRefused));
         await refusals.FirstAsync().ToTask(ContinuationScheduler).WaitAsync(MaxWait);
         await cluster.Stop(new(1));
         cluster.Start(new(1));
@@ -146,11 +146,12 @@ public sealed class ClientTlsTests
         var section = TestOptions.CreateSection(
             ("Cluster", "test"), ("Addresses:0", $"{cluster.Addresses[new(1)]}"), ("RequestTimeout", $"{MaxWait}"),
             ("Tls:CertificatePath", file), ("Tls:PrivateKeyPath", file), ("Tls:CertificateAuthorityPath", authority));
-        using var host = ClientContract.CreateHost(services => services.AddRaftClient(section, KeyValueStateMachine.Instance));
+        using var host = ClientContract.CreateHost(services =>
+            services.AddRaftClient(section).AddStateMachine(KeyValueStateMachine.Instance));
 
-        var client = host.Services.GetRequiredService<IRaftClient<StringMap, KeyValueCommand, Option<string>>>();
+        var client = host.Services.GetRequiredService<IRaftClient<StringMap>>();
 
-        Assert.Equal("xx", await client.ReadAsync(ServingCluster.Repeat, 2));
+        Assert.Equal("xx", await client.ReadAsync(ServingCluster.Repeat.For(2)));
         File.Delete(file);
         File.Delete(authority);
     }

@@ -28,7 +28,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
     [InlineData(true)]
     public async Task Old_client_goes_on_working_when_members_are_added(bool hasStrictOptions)
     {
-        cluster.Start(S1, new OldShop(), OldShop.List);
+        cluster.Start(S1, new OldShop { GivenQueries = [OldShop.List] });
         var client = cluster.Connect(new OldShop(hasStrictOptions ? JsonSerializerOptions.Strict : null));
         var observed = new ConcurrentQueue<int>();
         var observation = client.Observe(OldShop.List).Do(value => observed.Enqueue(value[0].Count))
@@ -40,7 +40,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
         Assert.Equal(new(1, new OldShop.Aisle()), await client.ProposeAsync(new()));
         Assert.Equal(3, (await client.ProposeInOrder(Observable.Repeat(new OldShop.Order(), 2))).Count);
         Assert.Equal(3, (await client.ReadAsync(OldShop.List))[0].Count);
-        Assert.Equal(3, (await client.ReadStaleAsync(OldShop.List)).Result[0].Count);
+        Assert.Equal(3, (await client.Client.ReadStaleAsync(OldShop.List)).Result[0].Count);
         Assert.Equal(3, (await client.ReadStateAsync()).Count);
         await observation.WaitAsync(MaxWait);
         Assert.Equal("new", (await cluster.Connect(new NewShop()).ReadStateAsync()).Note);
@@ -55,7 +55,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
         var client = cluster.Connect(new OldShop());
 
         await AssertRejected(RejectionCause.ClientTooOld, client.ProposeAsync(new()));
-        await AssertRejected(RejectionCause.ClientTooOld, client.ReadStaleAsync(OldShop.List));
+        await AssertRejected(RejectionCause.ClientTooOld, client.Client.ReadStaleAsync(OldShop.List));
         await AssertRejected(RejectionCause.ClientTooOld, client.States.FirstAsync().ToTask());
         var results = client.ProposeInOrder(Observable.Return(new OldShop.Order()));
         var stream = await Assert.ThrowsAsync<CommandStreamException>(() => results.ToTask());
@@ -129,7 +129,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
     {
         var query = new RaftQuery<OldShop.Stock, double, int>("ratio", (_, _) => 0);
 
-        await Assert.ThrowsAsync<ArgumentException>("argument", () => cluster.Connect(new OldShop()).ReadAsync(query, double.NaN));
+        await Assert.ThrowsAsync<ArgumentException>("argument", () => cluster.Connect(new OldShop()).ReadAsync(query.For(double.NaN)));
     }
 
     [Fact]
@@ -142,13 +142,17 @@ public sealed class ClientVersionTests : IAsyncLifetime
 
         var expected = new ClientStatus
         {
-            Application = ProgramVersion.Application, ApplicationVersion = "", Version = "", MinFeatureLevel = 1, MaxFeatureLevel = 1,
+            Application = ProgramVersion.Application,
+            ApplicationVersion = "",
+            Version = "",
+            MinFeatureLevel = 1,
+            MaxFeatureLevel = 1,
             Count = 1,
         };
         Assert.Equal(
             [expected, expected with { MaxFeatureLevel = 2, Count = 2 }],
             ClientStatuses.Describe(clients).Select(client => client with { ApplicationVersion = "", Version = "" }));
-        await leaving.DisposeAsync();
+        await leaving.Client.GetOwner().DisposeAsync();
         await WaitUntil(() => ClientStatuses.Describe(clients) is [{ MaxFeatureLevel: 2 }]);
     }
 
@@ -166,7 +170,12 @@ public sealed class ClientVersionTests : IAsyncLifetime
     {
         var ofOneNode = Enumerable.Range(1, 100).Select(level => new ClientStatus
         {
-            Application = "a", ApplicationVersion = "1", Version = "1", MinFeatureLevel = 1, MaxFeatureLevel = 101 - level, Count = 2,
+            Application = "a",
+            ApplicationVersion = "1",
+            Version = "1",
+            MinFeatureLevel = 1,
+            MaxFeatureLevel = 101 - level,
+            Count = 2,
         }).ToList();
 
         var combined = ClientStatuses.Combine([.. ofOneNode, .. ofOneNode.Select(client => client with { Count = 1 })]);
@@ -189,7 +198,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
 
     private Task Start(NewShop program, int level)
     {
-        cluster.Start(S1, program, NewShop.List);
+        cluster.Start(S1, program);
         return WaitUntil(() => cluster[S1].State is { CommitIndex.Value: > 0 } state && state.CommittedMetadata.FeatureLevel == level);
     }
 }

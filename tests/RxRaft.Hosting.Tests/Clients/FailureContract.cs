@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
-using SumClient = RxRaft.IRaftClient<double, double, double>;
+using SumClient = RxRaft.TestSupport.PlainClient<double, double, double>;
 
 namespace RxRaft.Client;
 
@@ -20,16 +20,17 @@ public abstract class FailureContract : IDisposable
     private readonly NodeId leader;
     private readonly SumClient client;
 
-    protected FailureContract(Type service)
+    protected FailureContract(Func<IServiceProvider, SumClient> getClient, bool isRemote = false)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with { MaxClockDrift = 0 };
-        cluster = new(options.WithServices((_, services) => services.AddRaft(_ => { }, new Sum()).ServeClients(Plus)), new TestScheduler());
+        var sum = new Sum { GivenQueries = [Plus] };
+        cluster = new(
+            options.WithServices((_, services) => services.AddRaft(_ => { }).AddStateMachine(sum).ServeClients()), new TestScheduler());
         cluster.Start();
-        if (service == typeof(RaftClient<double, double, double>))
-            remote = cluster.AddClient("client", services => services.AddRaftClient(_ => { }, new Sum()));
+        if (isRemote) remote = cluster.AddClient("client", services => services.AddRaftClient(_ => { }).AddStateMachine(sum));
         cluster.RunFor(3 * Second);
         leader = cluster.Leader!.Value;
-        client = (SumClient)Invoke(services => services.GetRequiredService(service));
+        client = Invoke(getClient);
         Await(() => client.ProposeAsync(1));
     }
 
@@ -43,7 +44,7 @@ public abstract class FailureContract : IDisposable
     public void Value_that_cannot_be_serialized_is_a_wrong_argument()
     {
         Assert.Equal("command", Fails<ArgumentException>(() => client.ProposeAsync(double.NaN)).ParamName);
-        Assert.Equal("argument", Fails<ArgumentException>(() => client.ReadAsync(Plus, double.NaN)).ParamName);
+        Assert.Equal("argument", Fails<ArgumentException>(() => client.ReadAsync(Plus.For(double.NaN))).ParamName);
         Assert.Equal(1, ReadSum());
     }
 
@@ -129,7 +130,7 @@ public abstract class FailureContract : IDisposable
     {
         var cancelled = new CancellationToken(canceled: true);
 
-        Task[] calls = [.. StartWaitingCalls(cancelled), Invoke(_ => client.ReadStaleAsync(Plus, 0, cancelled))];
+        Task[] calls = [.. StartWaitingCalls(cancelled), Invoke(_ => client.Client.ReadStaleAsync(Plus.For(0), cancelled))];
         cluster.RunFor(Second);
 
         Assert.All(calls, call => Assert.True(call.IsCanceled));
@@ -170,7 +171,7 @@ public abstract class FailureContract : IDisposable
     public void Disposal_completes_observations()
     {
         var completed = 0;
-        Invoke(_ => client.States.Count().Merge(client.ObserveChanges().Count()).Subscribe(_ => completed++));
+        Invoke(_ => client.States.Count().Merge(client.ObserveFeed().Count()).Subscribe(_ => completed++));
         cluster.RunFor(Second);
 
         DisposeOwner();
@@ -188,8 +189,8 @@ public abstract class FailureContract : IDisposable
 
     private Task[] StartWaitingCalls(CancellationToken token) => Invoke<Task[]>(_ =>
     [
-        client.ProposeAsync(1, token), client.ProposeAsync(1, "key", token), client.ReadStateAsync(token), client.ReadAsync(Plus, 0, token),
-        client.ForgetStreamAsync("file", token),
+        client.ProposeAsync(1, token), client.ProposeAsync(1, "key", token), client.ReadStateAsync(token),
+        client.ReadAsync(Plus.For(0), token), client.Client.ForgetStreamAsync("file", token),
     ]);
 
     /// <summary>The client keeps its connections.</summary>
@@ -201,11 +202,11 @@ public abstract class FailureContract : IDisposable
 
     private void DisposeOwner()
     {
-        _ = Invoke(services => (client as IAsyncDisposable ?? services.GetRequiredService<RaftNode>()).DisposeAsync().AsTask());
+        _ = Invoke(services => RaftClient.Find(client.Client)?.DisposeAsync().AsTask() ?? services.GetNode().DisposeAsync().AsTask());
         cluster.RunFor(Second);
     }
 
-    private sealed class Sum : JsonStateMachine<double, double, double>
+    private sealed class Sum : PlainStateMachine<double, double, double>
     {
         public override double InitialState => 0;
 
@@ -214,8 +215,9 @@ public abstract class FailureContract : IDisposable
     }
 }
 
-public sealed class NodeFailureTests() : FailureContract(typeof(RaftNode<double, double, double>));
+public sealed class NodeFailureTests() : FailureContract(services => services.GetPlainNode<double, double, double>());
 
-public sealed class HostedClientFailureTests() : FailureContract(typeof(SumClient));
+public sealed class HostedClientFailureTests() : FailureContract(services => services.GetPlainClient<double, double, double>());
 
-public sealed class RemoteClientFailureTests() : FailureContract(typeof(RaftClient<double, double, double>));
+public sealed class RemoteClientFailureTests()
+    : FailureContract(services => services.GetPlainClient<double, double, double>(), isRemote: true);

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RxRaft.Coordination;
 using RxRaft.Hosting;
-using RxRaft.Hosting.Parts;
-using ListClient = RxRaft.IRaftClient<LanguageExt.Arr<string>, string, int>;
+using RxRaft.Hosting.NamedMachines;
+using ListClient = RxRaft.TestSupport.PlainClient<LanguageExt.Arr<string>, string, int>;
 
 namespace RxRaft.Client;
 
@@ -48,25 +48,27 @@ public sealed class LocalVoterTests
     }
 
     [Fact]
-    public async Task Voter_has_the_state_machine_the_parts_and_the_queries_of_its_client()
+    public async Task Voter_has_the_state_machines_and_the_queries_of_its_client()
     {
-        using var host = Create(Environments.Development, (services, section) =>
-            services.AddRaftClient(section, ListStateMachine.Instance).AddPart(Notes.Part));
-        var (list, notes) = (Get<ListClient>(host), Get<IRaftClient<string, string, string>>(host));
+        RaftQuery<Arr<string>, int> count = new("count", items => items.Count), unknown = new("unknown", _ => 0);
+        using var host = Create(Environments.Development, (services, section) => services.AddRaftClient(section)
+            .AddStateMachine(new ListStateMachine { GivenQueries = [count] }).AddStateMachine(new Notes()));
+        var (list, notes) = (Get<ListClient>(host), Get<PlainClient<string, string, string>>(host));
 
         await list.ProposeAsync("a");
         await notes.ProposeAsync("bc");
 
-        Assert.Equal(1, await list.ReadAsync(new RaftQuery<Arr<string>, int>("count", items => items.Count)));
-        Assert.Equal("a", await list.ReadAsync(new RaftQuery<Arr<string>, string>("first", items => items[0])));
+        Assert.Equal(1, await list.ReadAsync(count));
+        Assert.Equal(RejectionCause.InvalidRequest, (await Assert.ThrowsAsync<RaftRequestException>(() => list.ReadAsync(unknown))).Cause);
         Assert.Equal(2, await notes.ReadAsync(Notes.Length));
     }
 
     [Fact]
     public async Task Items_of_an_outbox_wait_because_only_real_nodes_have_its_handler()
     {
-        using var host = Create(Environments.Development, (services, section) => services.AddRaftClient(section, new Post()));
-        var client = Get<IRaftClient<Outbox<string>, string, int>>(host);
+        using var host = Create(Environments.Development, (services, section) =>
+            services.AddRaftClient(section).AddStateMachine(new Post()));
+        var client = Get<PlainClient<Outbox<string>, string, int>>(host);
 
         Assert.Equal(1, await client.ProposeAsync("letter"));
     }
@@ -130,7 +132,7 @@ public sealed class LocalVoterTests
         Assert.Contains(error, refusal.Message);
     }
 
-    private static T Get<T>(IHost host) where T : notnull => host.Services.GetRequiredService<T>();
+    private static T Get<T>(IHost host) where T : notnull => host.Services.Resolve<T>();
 
     private static IHost Create(string environment, Action<IServiceCollection, IConfiguration> register, params (string, string?)[] options)
     {
@@ -158,7 +160,7 @@ public sealed class LocalVoterTests
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.FromResult(token.TrySetResult(work.FencingToken));
     }
 
-    private sealed class Post : JsonStateMachine<Outbox<string>, string, int>
+    private sealed class Post : PlainStateMachine<Outbox<string>, string, int>
     {
         public override Outbox<string> InitialState => new("post");
 

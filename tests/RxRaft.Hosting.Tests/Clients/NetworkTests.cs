@@ -52,7 +52,7 @@ public sealed class NetworkTests
 
         await cluster.Stop(leader);
 
-        Assert.Equal("1", await client.ReadAsync(Get, "x"));
+        Assert.Equal("1", await client.ReadAsync(Get.For("x")));
     }
 
     [Fact]
@@ -70,6 +70,6 @@ public sealed class NetworkTests
 
         await client.ProposeAsync(new Put("x", value));
 
-        Assert.Equal(value, await client.ReadAsync(Get, "x"));
+        Assert.Equal(value, await client.ReadAsync(Get.For("x")));
     }
 }

@@ -27,7 +27,7 @@ public sealed class RaftClientTests
         var client = cluster.Connect(options => options with { Addresses = [$"{follower.Value}"] });
 
         await client.ProposeAsync(new Put("x", "1"));
-        await cluster.Stop(client.CurrentNode!.Value);
+        await cluster.Stop(client.GetOwner().CurrentNode!.Value);
 
         Assert.Equal("1", await client.ProposeAsync(new Put("x", "2")));
         Assert.Equal("2", (await client.ReadStateAsync())["x"]);
@@ -39,7 +39,7 @@ public sealed class RaftClientTests
         await using var cluster = new ServingCluster(3).StartAll();
         var (history, clock, gate, isOver) = (History<KeyValueCommand, Option<string>>.Empty, Stopwatch.StartNew(), new Lock(), false);
         var observed = new ConcurrentQueue<string>();
-        using var observation = cluster.Connect().Observe(GetValue, "x").Subscribe(value => observed.Enqueue(value ?? ""));
+        using var observation = cluster.Connect().Observe(GetValue.For("x")).Subscribe(value => observed.Enqueue(value ?? ""));
         var (clients, appends) = (new[] { cluster.Connect(), cluster.Connect() }, 0);
         var callers = Task.WhenAll(Enumerable.Range(0, 4).Select(caller => Task.Run(async () =>
         {
@@ -49,7 +49,7 @@ public sealed class RaftClientTests
                 lock (gate) history = history.AddInvocation(caller, command, clock.Elapsed);
                 var client = clients[caller % 2];
                 var result =
-                    command is Append ? await client.ProposeAsync(command) : Optional<string>(await client.ReadAsync(GetValue, "x"));
+                    command is Append ? await client.ProposeAsync(command) : Optional<string>(await client.ReadAsync(GetValue.For("x")));
                 lock (gate) (history, appends) = (history.AddReturn(caller, result, clock.Elapsed), appends + (command is Append ? 1 : 0));
             }
         })));
@@ -64,7 +64,7 @@ public sealed class RaftClientTests
 
         Volatile.Write(ref isOver, true);
         await callers;
-        var final = (await clients[0].ReadAsync(GetValue, "x"))!;
+        var final = (await clients[0].ReadAsync(GetValue.For("x")))!;
         Assert.Equal(appends, final.Count(character => character == ' '));
         Assert.IsType<LinearizabilityResult<KeyValueCommand, Option<string>>.Linearizable>(
             LinearizabilityChecker.Check(history, KeyValueModel.Instance));
@@ -80,11 +80,11 @@ public sealed class RaftClientTests
         var commands = Enumerable.Range(0, 3_000).Select(KeyValueCommand (number) => new Append("x", $"{number % 7}"));
 
         await first.ProposeResumable("import", applied => commands.Skip((int)applied).ToAsyncEnumerable()).Take(10).CountAsync();
-        await first.DisposeAsync();
+        await first.GetOwner().DisposeAsync();
         var import = second.ProposeResumable("import", applied => commands.Skip((int)applied).ToObservable(), bufferSize: 16);
         await import.Count();
 
-        Assert.Equal(string.Concat(Enumerable.Range(0, 3_000).Select(number => number % 7)), await second.ReadAsync(GetValue, "x"));
+        Assert.Equal(string.Concat(Enumerable.Range(0, 3_000).Select(number => number % 7)), await second.ReadAsync(GetValue.For("x")));
         await second.ForgetStreamAsync("import");
         Assert.Equal(3_000, await import.Count());
     }
@@ -109,7 +109,7 @@ public sealed class RaftClientTests
 
         Volatile.Write(ref isOver, true);
         Assert.True(await stream.WaitAsync(MaxWait));
-        Assert.Equal($"{resultCount}", await client.ReadAsync(GetValue, "x"));
+        Assert.Equal($"{resultCount}", await client.ReadAsync(GetValue.For("x")));
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class RaftClientTests
         var client = cluster.Connect();
         var stream = client.ProposeInOrder(Observable.Never<KeyValueCommand>()).ToTask();
 
-        await client.DisposeAsync();
+        await client.GetOwner().DisposeAsync();
 
         var failure = await Assert.ThrowsAsync<CommandStreamException>(() => stream.WaitAsync(MaxWait));
         Assert.IsType<ObjectDisposedException>(failure.InnerException);
@@ -152,7 +152,7 @@ public sealed class RaftClientTests
         await using var again = await RawClient.Connect(cluster);
 
         Assert.Equal(first.Value, (await again.Send(command)).Value);
-        Assert.Equal("a", await cluster.Connect().ReadAsync(GetValue, "x"));
+        Assert.Equal("a", await cluster.Connect().ReadAsync(GetValue.For("x")));
     }
 
     [Fact]
@@ -179,12 +179,12 @@ public sealed class RaftClientTests
         relay.BreakOnlyExistingConnections();
 
         var result = client.ProposeAsync(new Append("x", "b"));
-        await cluster.Connect().Observe(GetValue, "x").FirstAsync(value => value == "ab").ToTask().WaitAsync(MaxWait);
+        await cluster.Connect().Observe(GetValue.For("x")).FirstAsync(value => value == "ab").ToTask().WaitAsync(MaxWait);
         Assert.False(result.IsCompleted);
         relay.FirstClient!.Socket.Close();
 
         Assert.Equal("a", await result);
-        Assert.Equal("ab", await client.ReadAsync(GetValue, "x"));
+        Assert.Equal("ab", await client.ReadAsync(GetValue.For("x")));
     }
 
     [Fact]
@@ -206,14 +206,14 @@ public sealed class RaftClientTests
         await cluster.Connect().ProposeAsync(new Append("x", "a"), "key");
         await cluster.Connect().ProposeAsync(new Append("x", "b"), "key");
 
-        Assert.Equal("a", await cluster.Connect().ReadAsync(GetValue, "x"));
+        Assert.Equal("a", await cluster.Connect().ReadAsync(GetValue.For("x")));
     }
 
     [Fact]
     public async Task Key_with_half_a_surrogate_pair_is_refused()
     {
         await using var cluster = new ServingCluster(1);
-        var leader = (RaftNode<StringMap, KeyValueCommand, Option<string>>)cluster[await cluster.StartAll().WaitForLeader()];
+        var leader = cluster[await cluster.StartAll().WaitForLeader()].GetClient<StringMap>();
         var (client, command, key) = (cluster.Connect(), new Put("x", ""), char.ConvertFromUtf32(0x20000));
 
         await client.ProposeAsync(command, key);
@@ -237,7 +237,7 @@ public sealed class RaftClientTests
         transport.Clients.Handler = serve;
 
         Assert.Equal(RequestFailure.Unknown, Assert.Throws<RaftRequestException>(() => cluster.Run(repetition)).Failure);
-        Assert.Equal("a", cluster.Run(client.ReadAsync(GetValue, "x")));
+        Assert.Equal("a", cluster.Run(client.ReadAsync(GetValue.For("x"))));
     }
 
     [Fact]
@@ -263,7 +263,7 @@ public sealed class RaftClientTests
 
         foreach (var client in new[] { first, second, first }) await client.ProposeAsync(new Append("x", "a"));
 
-        Assert.Equal("aaa", await first.ReadAsync(GetValue, "x"));
+        Assert.Equal("aaa", await first.ReadAsync(GetValue.For("x")));
     }
 
     [Fact]
@@ -279,7 +279,7 @@ public sealed class RaftClientTests
 
         var payloads = cluster.Members[0].Node.State.Log.EntriesAfter(LogIndex.Zero).Select(entry => entry.Payload);
         Assert.Equal(2, payloads.OfType<Payload.Command>().Select(command => command.Request.Session).Distinct().Count());
-        Assert.Equal("ab", cluster.Run(client.ReadAsync(GetValue, "x")));
+        Assert.Equal("ab", cluster.Run(client.ReadAsync(GetValue.For("x"))));
     }
 
     [Fact]
@@ -308,7 +308,7 @@ public sealed class RaftClientTests
         commands.Writer.TryWrite(new Append("x", "b"));
 
         Assert.Equal(1, (await Assert.ThrowsAsync<CommandStreamException>(() => results.MoveNextAsync().AsTask())).AppliedCount);
-        Assert.Null(await client.ReadAsync(GetValue, "x"));
+        Assert.Null(await client.ReadAsync(GetValue.For("x")));
     }
 
     [Fact]
@@ -321,7 +321,7 @@ public sealed class RaftClientTests
         var failure = await Assert.ThrowsAsync<ResultLostException>(() => client.ProposeAsync(new Put("x", "small")));
 
         Assert.Contains("MaxFrameBytes", failure.Message, StringComparison.Ordinal);
-        Assert.Equal("small", await client.ReadAsync(GetValue, "x"));
+        Assert.Equal("small", await client.ReadAsync(GetValue.For("x")));
     }
 
     [Fact]
@@ -346,8 +346,8 @@ public sealed class RaftClientTests
         cluster.Run(client.ProposeAsync(new Put("x", "1")));
         cluster.Members.Single(member => !member.IsLeader).Process.Kill();
 
-        Assert.Equal("1", cluster.Run(client.ReadStaleAsync(GetValue, "x")).Result);
-        var read = client.ReadAsync(GetValue, "x");
+        Assert.Equal("1", cluster.Run(client.ReadStaleAsync(GetValue.For("x"))).Result);
+        var read = client.ReadAsync(GetValue.For("x"));
 
         Assert.InRange(cluster.RunUntil(() => read.IsCompleted), 1_000, 1_002);
         var failure = Assert.Throws<RaftRequestException>(() => cluster.Run(read));
@@ -355,18 +355,32 @@ public sealed class RaftClientTests
     }
 
     [Fact]
+    public void Stale_read_of_the_whole_state_needs_no_quorum_and_has_the_index_of_its_entry()
+    {
+        var cluster = new VirtualServingCluster(2);
+        var client = cluster.Connect();
+        cluster.Run(client.ProposeAsync(new Put("x", "1")));
+        var applied = cluster.Members.Single(member => member.IsLeader).Node.State.Log.LastIndex;
+        cluster.Members.Single(member => !member.IsLeader).Process.Kill();
+
+        var (index, state) = cluster.Run(client.ReadStaleStateAsync());
+
+        Assert.Equal((applied, "1"), (index, state["x"]));
+    }
+
+    [Fact]
     public async Task Observation_reports_only_changes_and_completes_with_the_client()
     {
         await using var cluster = new ServingCluster(1).StartAll();
         var (client, values) = (cluster.Connect(), new ConcurrentQueue<string?>());
-        var completion = client.Observe(GetValue, "x").Do(values.Enqueue).LastAsync().ToTask();
+        var completion = client.Observe(GetValue.For("x")).Do(values.Enqueue).LastAsync().ToTask();
         await WaitUntil(() => values.Count == 1);
 
         await client.ProposeAsync(new Put("y", "1"));
         await client.ProposeAsync(new Put("x", "2"));
         await WaitUntil(() => values.Count == 2);
         Assert.Equal(2, (await client.States.FirstAsync()).Count);
-        await client.DisposeAsync();
+        await client.GetOwner().DisposeAsync();
 
         await completion.WaitAsync(MaxWait);
         Assert.Equal([null, "2"], values);
@@ -382,15 +396,15 @@ public sealed class RaftClientTests
         var unknown = new RaftQuery<StringMap, int, int>("count", (store, _) => store.Count);
         var withNumber = new RaftQuery<StringMap, int, int>("get", (_, _) => 0);
 
-        await AssertRejected("has no query 'count'", client.ReadAsync(unknown, 0));
-        await AssertRejected("has no query 'count'", client.Observe(unknown, 0).FirstAsync().ToTask());
-        await AssertRejected("cannot read the argument", client.ReadAsync(withNumber, 0));
-        await AssertRejected("the query 'repeat' has failed", client.ReadAsync(Repeat, -1));
-        await AssertRejected("MaxFrameBytes", client.ReadAsync(Repeat, 5 << 20));
+        await AssertRejected("has no query 'count'", client.ReadAsync(unknown.For(0)));
+        await AssertRejected("has no query 'count'", client.Observe(unknown.For(0)).FirstAsync().ToTask());
+        await AssertRejected("cannot read the argument", client.ReadAsync(withNumber.For(0)));
+        await AssertRejected("the query 'repeat' has failed", client.ReadAsync(Repeat.For(-1)));
+        await AssertRejected("MaxFrameBytes", client.ReadAsync(Repeat.For(5 << 20)));
         await AssertRejected("MaxCommandBytes", client.ProposeAsync(new Put("x", new('x', 2 << 20))));
         await AssertRejected("MaxFrameBytes", client.ProposeAsync(new Put("x", new('x', 5 << 20))));
 
-        Assert.Equal("xx", await client.ReadAsync(Repeat, 2));
+        Assert.Equal("xx", await client.ReadAsync(Repeat.For(2)));
         Assert.True(Assert.Single(changes).IsConnected);
     }
 
@@ -460,8 +474,8 @@ public sealed class RaftClientTests
         await using var cluster = new ServingCluster(2) { ServesClients = false }.StartAll();
         var client = cluster.Connect();
 
-        await AssertRejected("call ServeClients", client.ObserveChanges().FirstAsync().ToTask().WaitAsync(MaxWait));
-        await AssertRejected("call ServeClients", client.Observe(GetValue, "x").FirstAsync().ToTask().WaitAsync(MaxWait));
+        await AssertRejected("call ServeClients", client.ObserveFeed().FirstAsync().ToTask().WaitAsync(MaxWait));
+        await AssertRejected("call ServeClients", client.Observe(GetValue.For("x")).FirstAsync().ToTask().WaitAsync(MaxWait));
     }
 
     [Fact]
@@ -474,9 +488,9 @@ public sealed class RaftClientTests
         var refusal = GetFirstProblem(cluster, options => options);
         while (!refusal.IsCompleted) await first.ProposeAsync(new Put("x", "1"));
         Assert.Contains("MaxClients", await refusal, StringComparison.Ordinal);
-        await first.DisposeAsync();
+        await first.GetOwner().DisposeAsync();
 
-        Assert.Equal("1", await cluster.Connect().ReadAsync(GetValue, "x"));
+        Assert.Equal("1", await cluster.Connect().ReadAsync(GetValue.For("x")));
     }
 
     [Fact]
@@ -484,9 +498,9 @@ public sealed class RaftClientTests
     {
         await using var cluster = new ServingCluster(1).StartAll();
         var client = cluster.Connect();
-        await client.ReadAsync(GetValue, "x");
+        await client.ReadAsync(GetValue.For("x"));
 
-        var refusal = Assert.Throws<InvalidOperationException>(() => client.CheckClusterIdentity = _ => { });
+        var refusal = Assert.Throws<InvalidOperationException>(() => client.GetOwner().CheckClusterIdentity<StringMap>(_ => { }));
 
         Assert.Contains("before the first request", refusal.Message, StringComparison.Ordinal);
     }
@@ -507,7 +521,7 @@ public sealed class RaftClientTests
     {
         var first = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var client = cluster.Connect(
-            options => configure(options) with { OnConnectionChanged = change => first.TrySetResult(change.Problem) });
+            options => configure(options) with { OnConnectionChanged = change => first.TrySetResult(change.Problem) }).GetOwner();
         return await first.Task.WaitAsync(MaxWait) ?? "connected";
     }
 

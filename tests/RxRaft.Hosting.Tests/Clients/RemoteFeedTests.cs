@@ -6,7 +6,7 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Threading;
 using System.Threading.Tasks;
-using Item = RxRaft.FeedItem<System.Collections.Immutable.ImmutableList<string>, string, double>;
+using Item = RxRaft.FeedItem<System.Collections.Immutable.ImmutableList<string>>;
 
 namespace RxRaft.Client;
 
@@ -15,16 +15,16 @@ public sealed class RemoteFeedTests
 {
     private static readonly NodeId S1 = new(1);
 
-    private static readonly FeedFilter<ImmutableList<string>, string, double, string> StartingWith = new(
+    private static readonly FeedFilter<ImmutableList<string>, string> StartingWith = new(
         "starting with", (lines, prefix) => lines.FindAll(line => line.StartsWith(prefix, StringComparison.Ordinal)),
-        (line, _, prefix) => line.StartsWith(prefix, StringComparison.Ordinal));
+        (command, _, prefix) => GetLine(command).StartsWith(prefix, StringComparison.Ordinal));
 
     [Fact]
     public async Task Subscription_moves_between_nodes_without_losing_or_repeating_a_command()
     {
         await using var cluster = Start(new(3));
         var client = cluster.Connect(new Lines());
-        var items = await SubscribeAsync(client.ObserveChanges());
+        var items = await SubscribeAsync(client.ObserveFeed());
         using var stop = new CancellationTokenSource();
         var callers = Task.WhenAll(Enumerable.Range(0, 8).Select(caller => Task.Run(async () =>
         {
@@ -62,12 +62,12 @@ public sealed class RemoteFeedTests
         }
 
         var writer = cluster.Connect(new Lines());
-        var start = (await writer.ObserveChanges().FirstAsync()).Position;
+        var start = (await writer.ObserveFeed().FirstAsync()).Position;
         foreach (var line in "abcd") await writer.ProposeAsync($"{line}");
 
         var client = cluster.Connect(new Lines(), options => options with { Addresses = [$"{cluster.Addresses[S1]}"] });
 
-        Assert.Equal(["a", "b", "c", "d"], GetCommands(await ReadUntilCaughtUpAsync(client.ObserveChanges(start, allowReset: false))));
+        Assert.Equal(["a", "b", "c", "d"], GetCommands(await ReadUntilCaughtUpAsync(client.ObserveFeed(start, allowReset: false))));
     }
 
     [Fact]
@@ -75,13 +75,13 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = Start(new(1) { ConfigureNode = KeepTwo });
         var client = cluster.Connect(new Lines());
-        var start = (await client.ObserveChanges().FirstAsync()).Position;
+        var start = (await client.ObserveFeed().FirstAsync()).Position;
         foreach (var line in "abc") await client.ProposeAsync($"{line}");
 
-        var reset = Assert.IsType<Item.Reset>(await client.ObserveChanges(start).FirstAsync());
+        var reset = Assert.IsType<Item.Reset>(await client.ObserveFeed(start).FirstAsync());
 
         Assert.Equal((ResetCause.TooOld, 3), (reset.Cause, reset.State.Count));
-        await AssertRejectedAsync(RejectionCause.ResetRequired, client.ObserveChanges(start, allowReset: false));
+        await AssertRejectedAsync(RejectionCause.ResetRequired, client.ObserveFeed(start, allowReset: false));
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class RemoteFeedTests
         await using var cluster = Start(new(1));
         var client = cluster.Connect(new Lines());
         await client.ProposeAsync("old");
-        var items = await SubscribeAsync(client.ObserveChanges());
+        var items = await SubscribeAsync(client.ObserveFeed());
 
         await cluster.StopAndRestoreEmptyBackup(S1);
         cluster.Start(S1, new Lines());
@@ -109,7 +109,7 @@ public sealed class RemoteFeedTests
         foreach (var line in lines) await client.ProposeAsync(line);
 
         // Together they exceed what a connection serializes ahead.
-        var resets = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => client.ObserveChanges().FirstAsync().ToTask()))
+        var resets = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => client.ObserveFeed().FirstAsync().ToTask()))
             .WaitAsync(MaxWait);
 
         Assert.All(resets, reset => Assert.True(lines.SequenceEqual(Assert.IsType<Item.Reset>(reset).State)));
@@ -120,17 +120,17 @@ public sealed class RemoteFeedTests
     {
         using var mayContinue = new ManualResetEventSlim();
         var calls = 0;
-        var blocking = new FeedFilter<ImmutableList<string>, string, double, int>(
+        var blocking = new FeedFilter<ImmutableList<string>, int>(
             "blocking", (lines, _) => Interlocked.Increment(ref calls) > 1 || mayContinue.Wait(MaxWait) ? lines : [], (_, _, _) => true);
         await using var cluster = new ServingCluster(1);
-        cluster.Start(S1, new Lines(), blocking);
+        cluster.Start(S1, new Lines { GivenQueries = [blocking] });
         var client = cluster.Connect(new Lines());
         await client.ProposeAsync("a");
-        var items = ReadUntilCaughtUpAsync(client.ObserveChanges(blocking, 0));
+        var items = ReadUntilCaughtUpAsync(client.Client.ObserveFeed(blocking.For(0)));
         await WaitUntil(() => Volatile.Read(ref calls) == 1);       // the first fragment has been sent
 
         await cluster.Stop(S1);
-        cluster.Start(S1, new Lines(), blocking);
+        cluster.Start(S1, new Lines { GivenQueries = [blocking] });
 
         var replayed = await items;
         mayContinue.Set();
@@ -142,13 +142,13 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = Start(new(1));
         var client = cluster.Connect(new Lines());
-        var start = (await client.ObserveChanges().FirstAsync()).Position;
+        var start = (await client.ObserveFeed().FirstAsync()).Position;
         await Assert.ThrowsAsync<ResultLostException>(() => client.ProposeAsync(""));
         await client.ProposeAsync("a");
 
-        var applied = (await ReadUntilCaughtUpAsync(client.ObserveChanges(start))).OfType<Item.Applied>().ToList();
+        var applied = (await ReadUntilCaughtUpAsync(client.ObserveFeed(start))).OfType<Item.Applied>().ToList();
 
-        Assert.Equal([("", false), ("a", true)], applied.Select(item => (item.Command, item.HasResult)));
+        Assert.Equal([("", false), ("a", true)], applied.Select(item => (GetLine(item.Command), item.HasResult)));
         Assert.Throws<ResultLostException>(() => applied[0].Result);
     }
 
@@ -157,16 +157,16 @@ public sealed class RemoteFeedTests
     public async Task Filter_that_skips_commands_for_longer_than_the_silence_timeout_catches_up()
     {
         using var never = new ManualResetEventSlim();
-        var slow = new FeedFilter<ImmutableList<string>, string, double, int>(
-            "slow", (lines, _) => lines, (line, _, _) => never.Wait(TimeSpan.FromMilliseconds(50)) || line == "last");
+        var slow = new FeedFilter<ImmutableList<string>, int>(
+            "slow", (lines, _) => lines, (command, _, _) => never.Wait(TimeSpan.FromMilliseconds(50)) || GetLine(command) == "last");
         await using var cluster = new ServingCluster(1);
-        cluster.Start(S1, new Lines(), slow);
+        cluster.Start(S1, new Lines { GivenQueries = [slow] });
         var client = cluster.Connect(new Lines(), options => options with { SilenceTimeout = TimeSpan.FromMilliseconds(500) });
-        var start = (await client.ObserveChanges().FirstAsync()).Position;
+        var start = (await client.ObserveFeed().FirstAsync()).Position;
         for (var i = 0; i < 40; i++) await client.ProposeAsync("skipped");
         await client.ProposeAsync("last");
 
-        Assert.Equal(["last"], GetCommands(await ReadUntilCaughtUpAsync(client.ObserveChanges(slow, 0, start))));
+        Assert.Equal(["last"], GetCommands(await ReadUntilCaughtUpAsync(client.Client.ObserveFeed(slow.For(0), start))));
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public sealed class RemoteFeedTests
         var client = cluster.Connect(new Lines());
         var isOnPool = new ConcurrentQueue<bool>();
         for (var i = 0; i < 10; i++)
-            client.ObserveChanges().Take(1).Subscribe(_ =>
+            client.ObserveFeed().Take(1).Subscribe(_ =>
             {
                 isOnPool.Enqueue(Thread.CurrentThread.IsThreadPoolThread);
                 mayContinue.Wait(MaxWait);
@@ -194,15 +194,15 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = Start(new(1));
         var client = cluster.Connect(new Lines());
-        var start = (await client.ObserveChanges().FirstAsync()).Position;
+        var start = (await client.ObserveFeed().FirstAsync()).Position;
         var lines = new[] { 1, 30_000, 30_000, 30_000, 900_000, 2 }.Select((length, i) => new string((char)('a' + i), length)).ToList();
         foreach (var line in lines) await client.ProposeAsync(line);
 
-        var applied = (await ReadUntilCaughtUpAsync(client.ObserveChanges(start))).OfType<Item.Applied>().ToList();
+        var applied = (await ReadUntilCaughtUpAsync(client.ObserveFeed(start))).OfType<Item.Applied>().ToList();
 
         Assert.True(lines.SequenceEqual(GetCommands(applied)));
-        Assert.Equal([1, 2, 3, 4, 5, 6], applied.Select(item => item.Result));
-        Assert.True(lines[2..].SequenceEqual(GetCommands(await ReadUntilCaughtUpAsync(client.ObserveChanges(applied[1].Position)))));
+        Assert.Equal([1, 2, 3, 4, 5, 6], applied.Select(item => (double)item.Result!));
+        Assert.True(lines[2..].SequenceEqual(GetCommands(await ReadUntilCaughtUpAsync(client.ObserveFeed(applied[1].Position)))));
     }
 
     [Fact]
@@ -211,9 +211,9 @@ public sealed class RemoteFeedTests
         await using var cluster = new ServingCluster(1);
         cluster.Start(S1, new Echo());
         var client = cluster.Connect(new Echo());
-        var start = (await client.ObserveChanges().FirstAsync()).Position;
+        var start = (await client.ObserveFeed().FirstAsync()).Position;
         await client.ProposeAsync(new('a', 900_000));
-        var middle = (await client.ObserveChanges().FirstAsync()).Position;
+        var middle = (await client.ObserveFeed().FirstAsync()).Position;
         foreach (var letter in "bcd") await client.ProposeAsync(new(letter, 900_000));
 
         var letters = await Task.WhenAll(ReadAsync(start, count: 3), ReadAsync(middle, count: 3)).WaitAsync(MaxWait);
@@ -221,8 +221,10 @@ public sealed class RemoteFeedTests
         Assert.Equal(["abc", "bcd"], letters);
 
         Task<string> ReadAsync(FeedPosition after, int count) =>
-            client.ObserveChanges(after).OfType<FeedItem<int, string, string>.Applied>()
-            .Take(count).Aggregate("", (read, item) => read + (item.Result == Echo.Repeat(item.Command) ? item.Command[0] : '?')).ToTask();
+            client.ObserveFeed(after).OfType<FeedItem<int>.Applied>()
+            .Take(count).Aggregate("", (read, item) => read + GetLetter(GetLine(item.Command), item.Result)).ToTask();
+
+        static char GetLetter(string line, object? result) => Echo.Repeat(line).Equals(result) ? line[0] : '?';
     }
 
     [Fact]
@@ -230,27 +232,27 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = Start(new(1));
         var client = cluster.Connect(new Lines());
-        var start = (await client.ObserveChanges().FirstAsync()).Position;
+        var start = (await client.ObserveFeed().FirstAsync()).Position;
         await client.ProposeAsync("a");
-        var unknown = new FeedFilter<ImmutableList<string>, string, double, int>("unknown", (lines, _) => lines, (_, _, _) => true);
+        var unknown = new FeedFilter<ImmutableList<string>, int>("unknown", (lines, _) => lines, (_, _, _) => true);
 
-        await AssertRejectedAsync(RejectionCause.InvalidRequest, client.ObserveChanges(unknown, 0));
-        await AssertRejectedAsync(RejectionCause.QueryFailed, client.ObserveChanges(StartingWith, null!));
-        await AssertRejectedAsync(RejectionCause.QueryFailed, client.ObserveChanges(StartingWith, null!, start));
+        await AssertRejectedAsync(RejectionCause.InvalidRequest, client.Client.ObserveFeed(unknown.For(0)));
+        await AssertRejectedAsync(RejectionCause.QueryFailed, client.Client.ObserveFeed(StartingWith.For(null!)));
+        await AssertRejectedAsync(RejectionCause.QueryFailed, client.Client.ObserveFeed(StartingWith.For(null!), start));
     }
 
     [Fact]
     public async Task Subscriber_that_does_not_read_gets_a_few_messages_and_delays_nobody()
     {
         var filtered = 0;
-        var counting = new FeedFilter<ImmutableList<string>, string, double, int>(
+        var counting = new FeedFilter<ImmutableList<string>, int>(
             "counting", (lines, _) => lines, (_, _, _) => Interlocked.Increment(ref filtered) > 0);
         await using var cluster = new ServingCluster(1);
-        cluster.Start(S1, new Lines(), counting);
+        cluster.Start(S1, new Lines { GivenQueries = [counting] });
         var client = cluster.Connect(new Lines());
-        await using var slow = client.ReadChangesAsync(counting, 0).GetAsyncEnumerator();
+        await using var slow = client.Client.ReadFeedAsync(counting.For(0)).GetAsyncEnumerator();
         await slow.MoveNextAsync();
-        var fast = await SubscribeAsync(client.ObserveChanges());
+        var fast = await SubscribeAsync(client.ObserveFeed());
 
         for (var i = 0; i < 30; i++) await client.ProposeAsync(new('x', 40_000));       // one message each
         await WaitUntil(() => GetCommands(fast).Count() == 30);
@@ -258,7 +260,7 @@ public sealed class RemoteFeedTests
         Assert.InRange(Volatile.Read(ref filtered), 0, 8);
         var results = new List<double>();
         while (results.Count < 30 && await slow.MoveNextAsync())
-            if (slow.Current is Item.Applied applied) results.Add(applied.Result);
+            if (slow.Current is Item.Applied applied) results.Add((double)applied.Result!);
         Assert.Equal(Enumerable.Range(1, 30).Select(count => (double)count), results);
     }
 
@@ -268,20 +270,20 @@ public sealed class RemoteFeedTests
         using var mayContinue = new ManualResetEventSlim();
         using var blocked = new CountdownEvent(2);
         var query = new RaftQuery<ImmutableList<string>, bool, int>("count", (lines, blocks) => !blocks || Block() ? lines.Count : 0);
-        var filter = new FeedFilter<ImmutableList<string>, string, double, int>("all", (lines, _) => lines, (_, _, _) => Block());
+        var filter = new FeedFilter<ImmutableList<string>, int>("all", (lines, _) => lines, (_, _, _) => Block());
         await using var cluster = new ServingCluster(1);
-        cluster.Start(S1, new Lines(), query, filter);
+        cluster.Start(S1, new Lines { GivenQueries = [query, filter] });
         var client = cluster.Connect(new Lines(), options => options with { RequestTimeout = MaxWait / 4 });
         await client.ProposeAsync("a");
-        using var observation = client.Observe(query, true).Subscribe(_ => { });
-        await SubscribeAsync(client.ObserveChanges(filter, 0));
+        using var observation = client.Observe(query.For(true)).Subscribe(_ => { });
+        await SubscribeAsync(client.Client.ObserveFeed(filter.For(0)));
         await client.ProposeAsync("b");
         await WaitUntil(() => blocked.IsSet);
 
         Assert.Equal(3, await client.ProposeAsync("c"));
-        Assert.Equal(3, await client.ReadAsync(query, false));
+        Assert.Equal(3, await client.ReadAsync(query.For(false)));
 
-        await client.DisposeAsync();
+        await client.Client.GetOwner().DisposeAsync();
         mayContinue.Set();
 
         bool Block()
@@ -300,15 +302,15 @@ public sealed class RemoteFeedTests
         await writer.ProposeAsync(new());
         await WaitUntil(() => cluster[S1].State.CommittedMetadata.FeatureLevel == 2);
         await writer.ProposeAsync(new());
-        var start = await client.ObserveChanges().FirstAsync();
+        var start = await client.ObserveFeed().FirstAsync();
 
         await writer.ProposeAsync(new(Note: "new"));
         await writer.ProposeAsync(new(NewShop.Kind.MoveToCellar));
 
-        var applied = await client.ObserveChanges(start.Position)
-            .OfType<FeedItem<OldShop.Stock, OldShop.Order, OldShop.Stock>.Applied>().Take(2).ToList();
-        Assert.Equal((3, false), (applied[0].Result.Count, applied[1].HasResult));
-        await AssertRejectedAsync(RejectionCause.QueryFailed, client.ObserveChanges());
+        var applied = await client.ObserveFeed(start.Position)
+            .OfType<FeedItem<OldShop.Stock>.Applied>().Take(2).ToList();
+        Assert.Equal((3, false), (((OldShop.Stock)applied[0].Result!).Count, applied[1].HasResult));
+        await AssertRejectedAsync(RejectionCause.QueryFailed, client.ObserveFeed());
     }
 
     [Theory]
@@ -318,9 +320,9 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = new ServingCluster(1) { ConfigureNode = all => all with { Limits = new() { MaxFeedBytes = 4 << 20 } } };
         cluster.Start(S1, new Reports());
-        var node = (RaftNode<int, int, string>)cluster[S1];
+        var node = new PlainNode<int, int, string>(cluster[S1]);
         var reports = new List<WeakReference>();
-        await using var subscriber = node.ReadChangesAsync().GetAsyncEnumerator();
+        await using var subscriber = node.Client.ReadFeedAsync().GetAsyncEnumerator();
         if (hasStoppedSubscriber) await subscriber.MoveNextAsync();
 
         for (var i = 1; i < 310; i++)
@@ -328,7 +330,7 @@ public sealed class RemoteFeedTests
             var result = await node.ProposeAsync(i % 10 == 0 ? 500_000 : 0);
             if (result != "") reports.Add(new(result));
             if (hasStoppedSubscriber && i == 40)
-                do await subscriber.MoveNextAsync(); while (subscriber.Current is not FeedItem<int, int, string>.Applied);
+                do await subscriber.MoveNextAsync(); while (subscriber.Current is not FeedItem<int>.Applied);
         }
 
         GC.Collect();
@@ -339,23 +341,24 @@ public sealed class RemoteFeedTests
     public async Task Large_command_is_decoded_once_at_the_node_and_once_at_a_client()
     {
         var filtered = new ConcurrentQueue<string>();
-        var spy = new FeedFilter<ImmutableList<string>, string, double, int>("spy", (lines, _) => lines, (line, _, _) =>
+        var spy = new FeedFilter<ImmutableList<string>, int>("spy", (lines, _) => lines, (command, _, _) =>
         {
-            filtered.Enqueue(line);
+            filtered.Enqueue(GetLine(command));
             return true;
         });
         await using var cluster = new ServingCluster(1);
-        cluster.Start(S1, new Lines(), spy);
-        var node = (RaftNode<ImmutableList<string>, string, double>)cluster[S1];
+        cluster.Start(S1, new Lines { GivenQueries = [spy] });
+        var node = new PlainNode<ImmutableList<string>, string, double>(cluster[S1]);
         var client = cluster.Connect(new Lines());
-        var start = (await client.ObserveChanges().FirstAsync()).Position;
+        var start = (await client.ObserveFeed().FirstAsync()).Position;
         await client.ProposeAsync(new('x', 20_000));
-        await SubscribeAsync(client.ObserveChanges());     // nothing is kept for a single subscriber
+        await SubscribeAsync(client.ObserveFeed());     // nothing is kept for a single subscriber
 
-        var local = await ReadCommandAsync(node.ObserveChanges(start));
+        var local = await ReadCommandAsync(node.ObserveFeed(start));
 
-        Assert.Same(local, await ReadCommandAsync(node.ObserveChanges(start)));
-        Assert.Same(await ReadCommandAsync(client.ObserveChanges(spy, 0, start)), await ReadCommandAsync(client.ObserveChanges(start)));
+        Assert.Same(local, await ReadCommandAsync(node.ObserveFeed(start)));
+        var remote = await ReadCommandAsync(client.Client.ObserveFeed(spy.For(0), start));
+        Assert.Same(remote, await ReadCommandAsync(client.ObserveFeed(start)));
         Assert.Same(local, filtered.First());
 
         static async Task<string> ReadCommandAsync(IObservable<Item> feed) => GetCommands(await ReadUntilCaughtUpAsync(feed)).Single();
@@ -369,26 +372,29 @@ public sealed class RemoteFeedTests
         await client.ProposeAsync("a");
         var leader = await cluster.WaitForLeader();
         var spare = cluster.Addresses.Keys.First(id => id != leader);
-        foreach (var id in cluster.Addresses.Keys.Where(id => id != spare)) await SubscribeAsync(GetNode(id).ObserveChanges());
+        foreach (var id in cluster.Addresses.Keys.Where(id => id != spare)) await SubscribeAsync(GetClient(id).ObserveFeed());
 
-        await ReadUntilCaughtUpAsync(client.ObserveChanges());
-        await WaitUntil(() => GetNode(spare).Feed.Confirmations.SubscriberCount == 0);
-        await SubscribeAsync(GetNode(spare).ObserveChanges());
+        await ReadUntilCaughtUpAsync(client.ObserveFeed());
+        await WaitUntil(() => cluster[spare].Machines.Get<ImmutableList<string>>().Feed.Confirmations.SubscriberCount == 0);
+        await SubscribeAsync(GetClient(spare).ObserveFeed());
 
-        await AssertRejectedAsync(RejectionCause.TooManySubscribers, client.ObserveChanges());
+        await AssertRejectedAsync(RejectionCause.TooManySubscribers, client.ObserveFeed());
 
-        RaftNode<ImmutableList<string>, string, double> GetNode(NodeId id) => (RaftNode<ImmutableList<string>, string, double>)cluster[id];
+        IRaftClient<ImmutableList<string>> GetClient(NodeId id) => cluster[id].GetClient<ImmutableList<string>>();
     }
 
     private static ProtocolOptions KeepTwo(ProtocolOptions settings) => settings with { Limits = new() { MaxFeedCommands = 2 } };
 
     private static ServingCluster Start(ServingCluster cluster)
     {
-        foreach (var id in cluster.Addresses.Keys.Order()) cluster.Start(id, new Lines(), StartingWith);
+        foreach (var id in cluster.Addresses.Keys.Order()) cluster.Start(id, new Lines { GivenQueries = [StartingWith] });
         return cluster;
     }
 
-    private static IEnumerable<string> GetCommands(IEnumerable<Item> items) => items.OfType<Item.Applied>().Select(item => item.Command);
+    private static IEnumerable<string> GetCommands(IEnumerable<Item> items) =>
+        items.OfType<Item.Applied>().Select(item => GetLine(item.Command));
+
+    private static string GetLine(object command) => ((Plain<string>)command).Value;
 
     /// <summary>Returns when the first item has arrived. The subscription ends with its client.</summary>
     private static async Task<ConcurrentQueue<Item>> SubscribeAsync(IObservable<Item> feed)
@@ -408,14 +414,14 @@ public sealed class RemoteFeedTests
         Assert.Equal(cause, failure.Cause);
     }
 
-    private sealed class Reports : JsonStateMachine<int, int, string>
+    private sealed class Reports : PlainStateMachine<int, int, string>
     {
         public override int InitialState => 0;
 
         public override (int State, string Result) Apply(int count, int length, ApplyContext context) => (count + 1, new('x', length));
     }
 
-    private sealed class Echo : JsonStateMachine<int, string, string>
+    private sealed class Echo : PlainStateMachine<int, string, string>
     {
         public override int InitialState => 0;
 
@@ -425,7 +431,7 @@ public sealed class RemoteFeedTests
     }
 
     /// <summary>Collects lines, and returns their number. For an empty line the result is not a number, which JSON cannot write.</summary>
-    private sealed class Lines : JsonStateMachine<ImmutableList<string>, string, double>
+    private sealed class Lines : PlainStateMachine<ImmutableList<string>, string, double>
     {
         public override ImmutableList<string> InitialState => [];
 

@@ -16,6 +16,8 @@ internal sealed class ServingCluster : IAsyncDisposable
         new("get", (store, key) => store.Find(key).Case as string);
     public static readonly RaftQuery<StringMap, int, string> Repeat = new("repeat", (_, count) => new('x', count));
 
+    public static readonly RaftStateMachine<StringMap> KeyValueStore = new QueriedStore(Get, Repeat);
+
     private readonly Dictionary<NodeId, (RaftNode Node, TcpTransport Transport)> running = [];
     private readonly Dictionary<NodeId, InMemoryStorage> storages = [];
     private readonly List<IAsyncDisposable> clients = [];
@@ -40,9 +42,9 @@ internal sealed class ServingCluster : IAsyncDisposable
         return this;
     }
 
-    public void Start(NodeId id) => Start(id, KeyValueStateMachine.Instance, Get, Repeat);
+    public void Start(NodeId id) => Start(id, KeyValueStore);
 
-    public void Start<TState, TCommand, TResult>(NodeId id, IStateMachine<TState, TCommand, TResult> program, params RaftQuery[] queries)
+    public void Start(NodeId id, RaftStateMachine program)
     {
         var transport = TcpTransport.Start(ConfigureTransport(
             new(Name, id, Addresses[id]) { Peers = Addresses.ToDictionary(peer => peer.Key, EndPoint (peer) => peer.Value) }));
@@ -54,7 +56,7 @@ internal sealed class ServingCluster : IAsyncDisposable
             Storage = storages[id] = storages.GetValueOrDefault(id) ?? new(),
             Protocol = ConfigureNode(ProtocolOptions.Paper),
         }, program);
-        if (ServesClients) node.ServeClients(transport, queries);
+        if (ServesClients) node.ServeClients(transport);
         else transport.Clients.StartDeadline = MonotonicTime.Zero;
         running[id] = (node, transport);
     }
@@ -88,22 +90,37 @@ internal sealed class ServingCluster : IAsyncDisposable
         return leader;
     }
 
-    public RaftClient<StringMap, KeyValueCommand, Option<string>> Connect(
-        Func<RaftClientOptions, RaftClientOptions>? configure = null) => Connect(KeyValueStateMachine.Instance, configure);
+    public IRaftClient<StringMap> Connect(Func<RaftClientOptions, RaftClientOptions>? configure = null) =>
+        ConnectTo(KeyValueStateMachine.Instance, configure);
 
-    public RaftClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> program, Func<RaftClientOptions, RaftClientOptions>? configure = null)
-    {
-        string[] addresses = [.. Addresses.Values.Select(address => $"{address}")];
-        var options = new RaftClientOptions { Cluster = Name.Name, Addresses = addresses, RequestTimeout = MaxWait };
-        var client = RaftClient.Connect(configure?.Invoke(options) ?? options, program);
-        clients.Add(client);
-        return client;
-    }
+    public PlainClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
+        PlainStateMachine<TState, TCommand, TResult> program, Func<RaftClientOptions, RaftClientOptions>? configure = null) =>
+        new(ConnectTo(program, configure));
 
     public async ValueTask DisposeAsync()
     {
         foreach (var client in clients) await client.DisposeAsync();
         foreach (var id in running.Keys.ToList()) await Stop(id);
+    }
+
+    private IRaftClient<TState> ConnectTo<TState>(RaftStateMachine<TState> program, Func<RaftClientOptions, RaftClientOptions>? configure)
+    {
+        string[] addresses = [.. Addresses.Values.Select(address => $"{address}")];
+        var options = new RaftClientOptions { Cluster = Name.Name, Addresses = addresses, RequestTimeout = MaxWait };
+        var client = RaftClient.Connect(configure?.Invoke(options) ?? options, program);
+        clients.Add(client);
+        return client.GetClient<TState>();
+    }
+
+    /// <summary>The <see cref="KeyValueStateMachine"/> with queries.</summary>
+    public sealed class QueriedStore(params RaftQuery[] queries)
+        : RaftStateMachine<StringMap>(commandTypes: typeof(KeyValueCommand).GetNestedTypes())
+    {
+        public override StringMap InitialState => KeyValueStateMachine.Instance.InitialState;
+
+        public override IEnumerable<RaftQuery> Queries => queries;
+
+        protected override ISerializer<T>? CreateSerializer<T>() =>
+            ((ISerializerSource)KeyValueStateMachine.Instance).CreateSerializer<T>();
     }
 }

@@ -5,7 +5,7 @@ namespace RxRaft.Client;
 
 /// <summary>The first version of a state machine. Its result is its state.</summary>
 internal sealed class OldShop(JsonSerializerOptions? options = null)
-    : JsonStateMachine<OldShop.Stock, OldShop.Order, OldShop.Stock>(options)
+    : PlainStateMachine<OldShop.Stock, OldShop.Order, OldShop.Stock>(options)
 {
     public static readonly RaftQuery<Stock, Stock[]> List = new("list", stock => [stock]);
 
@@ -27,7 +27,7 @@ internal sealed class OldShop(JsonSerializerOptions? options = null)
 }
 
 /// <summary>Level 2 adds members at two depths, a value of an enum in the command, and a derived type in the result.</summary>
-internal sealed class NewShop(int minLevel = 1, int minClientLevel = 1) : JsonStateMachine<NewShop.Stock, NewShop.Order, NewShop.Stock>
+internal sealed class NewShop(int minLevel = 1, int minClientLevel = 1) : PlainStateMachine<NewShop.Stock, NewShop.Order, NewShop.Stock>
 {
     public static readonly RaftQuery<Stock, Stock[]> List = new("list", stock => [stock]);
 

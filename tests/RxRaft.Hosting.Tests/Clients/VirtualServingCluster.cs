@@ -26,12 +26,11 @@ internal sealed class VirtualServingCluster
 
     public Member[] Members { get; }
 
-    public RaftClient<StringMap, KeyValueCommand, Option<string>> Connect(
-        Func<RaftClientOptions, RaftClientOptions>? configure = null)
+    public IRaftClient<StringMap> Connect(Func<RaftClientOptions, RaftClientOptions>? configure = null)
     {
         string[] addresses = [.. Members.Select(member => $"{member.Address}")];
         var options = new RaftClientOptions { Cluster = Name.Name, Addresses = addresses, Network = Sockets.StartProcess(ClientHost) };
-        return RaftClient.Connect(configure?.Invoke(options) ?? options, KeyValueStateMachine.Instance);
+        return RaftClient.Connect(configure?.Invoke(options) ?? options, KeyValueStateMachine.Instance).GetClient<StringMap>();
     }
 
     /// <summary>Loses all packets between two hosts.</summary>
@@ -70,8 +69,8 @@ internal sealed class VirtualServingCluster
             Storage = new InMemoryStorage(),
             Protocol = settings with { Seed = 1 },
             Scheduler = time,
-        }, KeyValueStateMachine.Instance);
-        node.ServeClients(transport, Get);
+        }, KeyValueStore);
+        node.ServeClients(transport);
         return new(node, transport, process);
     }
 

@@ -96,7 +96,7 @@ public sealed class MemberHealthTests : IDisposable
             cluster.Restart(S3);
         }
 
-        _ = cluster.GetNode<int, int, int>(S1).ProposeAsync(1);
+        _ = cluster.GetPlainNode<int, int, int>(S1).ProposeAsync(1);
         cluster.RunFor(2 * Second);
 
         AssertTolerance(0, HealthStatus.Degraded, S1, S2);
@@ -251,7 +251,7 @@ public sealed class MemberHealthTests : IDisposable
 
         void Propose()
         {
-            _ = cluster.GetNode<int, int, int>(S1).ProposeAsync(1);
+            _ = cluster.GetPlainNode<int, int, int>(S1).ProposeAsync(1);
             cluster.Schedule(5 * Millisecond, Propose);
         }
     }
@@ -279,7 +279,7 @@ public sealed class MemberHealthTests : IDisposable
 
         void Register(NodeId node, IServiceCollection services)
         {
-            services.AddRaft(raft => configure?.Invoke(raft.Health), new Counter());
+            services.AddRaft(raft => configure?.Invoke(raft.Health)).AddStateMachine(new Counter());
             services.AddHealthChecks().AddRaftReadiness();
         }
     }

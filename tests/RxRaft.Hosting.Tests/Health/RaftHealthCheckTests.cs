@@ -50,7 +50,7 @@ public sealed class RaftHealthCheckTests
         var node = hosts.GetListNode();
 
         await Assert.ThrowsAnyAsync<Exception>(() => node.ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(MaxWait));
-        await Assert.ThrowsAnyAsync<Exception>(() => node.Completion.WaitAsync(MaxWait));
+        await Assert.ThrowsAnyAsync<Exception>(() => node.Node.Completion.WaitAsync(MaxWait));
 
         var entry = await CheckHealth(hosts);
         Assert.Equal(HealthStatus.Unhealthy, entry.Status);
@@ -169,7 +169,7 @@ public sealed class RaftHealthCheckTests
 
     private static void AddNodeWithHealthCheck(HostApplicationBuilder builder, IConfiguration raft)
     {
-        builder.Services.AddRaft(raft, ListStateMachine.Instance);
+        builder.Services.AddRaft(raft).AddStateMachine(ListStateMachine.Instance);
         builder.Services.AddHealthChecks().AddRaft().AddRaftLiveness();
     }
 

@@ -23,8 +23,8 @@ public sealed class AddressRecipeTests : IAsyncLifetime
         await StartAll(first);
         await Start(S4, first.Add(S4, address));
         await WaitForVoters(first.Add(S4, address));
-        var added = hosts[S1].State.Log.ConfigurationIndex;
-        while (Seq(S1, S2, S4).Exists(id => hosts[id].State.Log.Base.Index < added)) await WriteAtEveryNode();
+        var added = hosts[S1].Node.State.Log.ConfigurationIndex;
+        while (Seq(S1, S2, S4).Exists(id => hosts[id].Node.State.Log.Base.Index < added)) await WriteAtEveryNode();
 
         await hosts.Stop(S1, S2, S3, S4);
         await Start(S1, first);
@@ -113,7 +113,7 @@ public sealed class AddressRecipeTests : IAsyncLifetime
         await hosts.RequestAtLeader(leader => leader.Operators.TryTransferLeadership(S1));
 
         await hosts.RequestAtLeader(leader => leader.Operators.TryRemoveMember(S3));
-        await WaitUntil(() => hosts[S3].State is var state
+        await WaitUntil(() => hosts[S3].Node.State is var state
             && (state.Alarms.Exists(alarm => alarm.Kind == AlarmKind.IdentityRejected) || !state.IsVoter));
         await hosts.RequestAtLeader(leader => leader.Operators.TryAddMember(S3));
 
@@ -129,7 +129,7 @@ public sealed class AddressRecipeTests : IAsyncLifetime
     {
         await Start(S1, first);
 
-        var outcome = await hosts[S1].Operators.TryChangeMembership(new MembershipChange.Add(S4) { Address = given });
+        var outcome = await hosts[S1].Node.Operators.TryChangeMembership(new MembershipChange.Add(S4) { Address = given });
 
         Assert.Equal(new RequestOutcome.Rejected(RejectionCause.InvalidRequest, expected), outcome);
     }
@@ -155,7 +155,7 @@ public sealed class AddressRecipeTests : IAsyncLifetime
 
     /// <summary>Waits until all running nodes have committed exactly these voters and addresses.</summary>
     private Task WaitForVoters(Map<Ascending<NodeId>, NodeId, string> expected) =>
-        WaitUntil(() => hosts.Nodes.Select(id => hosts[id].State).All(state =>
+        WaitUntil(() => hosts.Nodes.Select(id => hosts[id].Node.State).All(state =>
             state.Log.ConfigurationIndex <= state.CommitIndex && state.Configuration == ClusterConfiguration.OfNodes(toSeq(expected.Keys))
             && state.Configuration.Metadata.Addresses.Values.SequenceEqual(expected.Values)));
 

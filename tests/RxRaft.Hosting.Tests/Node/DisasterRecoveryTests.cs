@@ -28,7 +28,7 @@ public sealed class DisasterRecoveryTests
         });
         for (var i = 0; i < 20; i++) await old[S1].ProposeAsync("more");
         var acknowledged = await old[S1].ProposeAsync("last");
-        var backup = await old[old.IsLeader(S2) ? S3 : S2].CreateBackupAsync(Cluster);
+        var backup = await old[old.IsLeader(S2) ? S3 : S2].Node.CreateBackupAsync(Cluster);
         for (var i = 0; i < 30; i++) await old[S1].ProposeAsync("later");
         var path = await old.Save(backup);
         await end.CancelAsync();
@@ -51,7 +51,7 @@ public sealed class DisasterRecoveryTests
         await using var hosts = new DurableHosts { Options = { ["DataGeneration"] = "1" } };
         await hosts.StartAll();
         await hosts[S1].ProposeAsync("saved");
-        var backup = await hosts.Save(await hosts[S1].CreateBackupAsync(Cluster));
+        var backup = await hosts.Save(await hosts[S1].Node.CreateBackupAsync(Cluster));
         await hosts[S1].ProposeAsync("discarded");
         Assert.Empty(await RestartAndRead(generation: 7));       // a typo
         await DataDirectory.RestoreAsync(backup, Path.Combine(hosts.GetPath(S1), "generation-2"), S1, new() { SkipsProbe = true });
@@ -93,10 +93,10 @@ public sealed class DisasterRecoveryTests
     public async Task Backup_keeps_its_snapshot_while_the_node_replaces_it()
     {
         await using var hosts = await StartWithOneWrite();
-        Assert.IsType<RequestOutcome.Done>(await hosts[S1].Operators.TryTakeSnapshot());
-        var backup = await hosts[S1].CreateBackupAsync(Cluster);
+        Assert.IsType<RequestOutcome.Done>(await hosts[S1].Node.Operators.TryTakeSnapshot());
+        var backup = await hosts[S1].Node.CreateBackupAsync(Cluster);
         await hosts[S1].ProposeAsync("b");
-        Assert.IsType<RequestOutcome.Done>(await hosts[S1].Operators.TryTakeSnapshot());
+        Assert.IsType<RequestOutcome.Done>(await hosts[S1].Node.Operators.TryTakeSnapshot());
         await hosts.Stop(S1);
 
         Assert.True(DataDirectory.Inspect(hosts.GetPath(S1)).Report.SnapshotIndex > backup.Info.LastIndex);
@@ -113,7 +113,7 @@ public sealed class DisasterRecoveryTests
         await hosts.Start(S1, S2);
         await hosts.WaitForWarning(S2, "S1 has answered with a wiped or replaced disk, S3 does not answer");
         Assert.Contains("'rxraft recover'", await hosts.DescribeReadiness(S2));
-        Assert.Equal(LogIndex.Zero, hosts[S2].State.CommitIndex);        // the acknowledged write looks uncommitted
+        Assert.Equal(LogIndex.Zero, hosts[S2].Node.State.CommitIndex);        // the acknowledged write looks uncommitted
         await hosts.Stop(S1, S2);
 
         await DataDirectory.RecoverAsync(hosts.GetPath(S2), new() { Lost = [1, 3] });
@@ -133,7 +133,7 @@ public sealed class DisasterRecoveryTests
 
         await hosts[S1].ProposeAsync("b");
         await hosts.WaitForWarning(S3, "all other nodes must start with empty directories");
-        Assert.DoesNotContain(S3, hosts[S1].State.Configuration.Members);
+        Assert.DoesNotContain(S3, hosts[S1].Node.State.Configuration.Members);
 
         await hosts.Wipe(S3);
         await hosts.Start(S3);
@@ -146,12 +146,12 @@ public sealed class DisasterRecoveryTests
     {
         await using var hosts = new DurableHosts
         {
-            AddNode = (services, section) => services.AddRaft(section, ListStateMachine.Instance).ServeClients(),
+            AddNode = (services, section) => services.AddRaft(section).AddStateMachine(ListStateMachine.Instance).ServeClients(),
         };
         await hosts.StartAll();
         await hosts[S1].ProposeAsync("a");
         await hosts.ReadEverywhere();
-        var backup = await hosts.Save(await hosts[S1].CreateBackupAsync(Cluster));
+        var backup = await hosts.Save(await hosts[S1].Node.CreateBackupAsync(Cluster));
         await hosts.Wipe(S1);
         await DataDirectory.RestoreAsync(backup, hosts.GetPath(S1), S1, new() { SkipsProbe = true });
         await hosts.Start(S1);
@@ -162,7 +162,8 @@ public sealed class DisasterRecoveryTests
         await using var client = RaftClient.Connect(
             new() { Cluster = Cluster.Name, Addresses = addresses, RequestTimeout = MaxWait }, ListStateMachine.Instance);
         await WaitUntil(() => hosts.GetService<TcpTransport>(S1).Clients.Count == 1);
-        foreach (var command in new[] { "b", "c" }) await client.ProposeAsync(command);
+        foreach (var command in new[] { "b", "c" })
+            await client.GetClient<Arr<string>>().ProposeAsync(ListStateMachine.Instance.Wrap(command));
 
         Assert.Equal(Array("a", "b", "c"), await hosts[S3].ReadAsync(state => state));
         Assert.Contains("cannot serve: the restore is not confirmed yet", await hosts.DescribeReadiness(S1));
@@ -233,7 +234,7 @@ public sealed class DisasterRecoveryTests
         Directory.Move(hosts.GetPath("copy"), hosts.GetPath(S3));
         await hosts.Start(S3);
         await hosts.WaitFor(S3, state => !state.IsVoter);
-        await hosts[S3].Operators.TryBootstrap();                                // is rejected, after the earlier writes are durable
+        await hosts[S3].Node.Operators.TryBootstrap();                                // is rejected, after the earlier writes are durable
         await hosts.Stop(S3);
 
         Assert.Contains("is an old copy", (await Assert.ThrowsAsync<StorageUnusableException>(() => hosts.Start(S3))).Message);
@@ -243,7 +244,7 @@ public sealed class DisasterRecoveryTests
     private static async Task<DurableHosts> StartWithRestoredFirstNode()
     {
         var hosts = await StartWithOneWrite();
-        var backup = await hosts.Save(await hosts[S1].CreateBackupAsync(Cluster));
+        var backup = await hosts.Save(await hosts[S1].Node.CreateBackupAsync(Cluster));
         await hosts.Wipe(S1);
         await hosts[S2].ProposeAsync("after the backup");
         await DataDirectory.RestoreAsync(backup, hosts.GetPath(S1), S1, new() { SkipsProbe = true });

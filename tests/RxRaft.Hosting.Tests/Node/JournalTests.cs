@@ -32,8 +32,8 @@ public sealed class JournalTests : IDisposable
 
             var events = JournalReplay.Run(JournalDirectory).ToList();
             Assert.DoesNotContain(events, replayEvent => replayEvent is ReplayEvent.Diverged or ReplayEvent.Torn);
-            Assert.Equal(node.State, Assert.IsType<ReplayEvent.Stopped>(events[^1]).State);
-            Assert.True(node.State.CommitIndex >= new LogIndex(4), $"{node.State}");    // it may stop before it records LastApplied
+            Assert.Equal(node.Node.State, Assert.IsType<ReplayEvent.Stopped>(events[^1]).State);
+            Assert.True(node.Node.State.CommitIndex >= new LogIndex(4), $"{node.Node.State}"); // it may stop before it records LastApplied
             Assert.Equal(run, events.Count(replayEvent => replayEvent is ReplayEvent.StateLoaded { IsNodeStart: true, DroppedSteps: 0 }));
             Assert.Single(hosts.GetLogRecords(), record => record.Message == $"S1 records its inputs in the journal {JournalDirectory}");
         }
@@ -67,8 +67,8 @@ public sealed class JournalTests : IDisposable
     [Fact]
     public async Task Failed_start_releases_the_journal()
     {
-        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft,
-            IStateMachine<Arr<string>, string, int> (_) => throw new InvalidOperationException("no state machine")),
+        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft)
+            .AddStateMachine<Arr<string>>(_ => throw new InvalidOperationException("no state machine")),
             $"Journal:Directory={JournalDirectory}");
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => hosts.First.StartAsync());
@@ -77,6 +77,5 @@ public sealed class JournalTests : IDisposable
     }
 
     private HostCluster Create(params string[] options) => HostCluster.Create(
-        1, (builder, raft) =>
-            builder.Services.AddRaft(raft, ListStateMachine.Instance), [$"Journal:Directory={JournalDirectory}", .. options]);
+        1, ListNodes.Register, [$"Journal:Directory={JournalDirectory}", .. options]);
 }

@@ -140,7 +140,7 @@ public sealed class LeaderServiceHostTests
         }
     }
 
-    private sealed class RunsUntilCancelled(ServiceRuns runs, RaftNode node, WorkContext work) : BackgroundService
+    private sealed class RunsUntilCancelled(ServiceRuns runs, IRaftNode node, WorkContext work) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
@@ -154,7 +154,7 @@ public sealed class LeaderServiceHostTests
         }
     }
 
-    private sealed class FailsOnce(ServiceRuns runs, RaftNode node, WorkContext work) : BackgroundService
+    private sealed class FailsOnce(ServiceRuns runs, IRaftNode node, WorkContext work) : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken)
         {
@@ -164,7 +164,7 @@ public sealed class LeaderServiceHostTests
         }
     }
 
-    private sealed class FailsToDisposeOnce(ServiceRuns runs, RaftNode node, WorkContext work) : BackgroundService
+    private sealed class FailsToDisposeOnce(ServiceRuns runs, IRaftNode node, WorkContext work) : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken)
         {
@@ -180,7 +180,7 @@ public sealed class LeaderServiceHostTests
         }
     }
 
-    private sealed class NeverReturns(ServiceRuns runs, RaftNode node, WorkContext work) : BackgroundService
+    private sealed class NeverReturns(ServiceRuns runs, IRaftNode node, WorkContext work) : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken)
         {

@@ -16,16 +16,16 @@ public sealed class LogMemoryTests
     {
         await using var hosts = new DurableHosts(snapshotEntries: SnapshotEntries)
         {
-            AddNode = (services, section) => services.AddRaft(section, ListStateMachine.Instance).ServeClients(),
+            AddNode = (services, section) => services.AddRaft(section).AddStateMachine(ListStateMachine.Instance).ServeClients(),
         };
         await hosts.StartAll();
         await hosts[S1].ProposeAsync("old");
         await hosts.ReadEverywhere();
         await hosts.Stop(S1, S2, S3);
         await hosts.StartAll();
-        using var observer = hosts[S1].Leadership.Subscribe();
+        using var observer = hosts[S1].Node.Leadership.Subscribe();
         await hosts.ReadEverywhere();
-        WeakReference[] commands = [WatchCommand(hosts[S1]), WatchCommand(hosts[S2]), WatchCommand(hosts[S3])];
+        WeakReference[] commands = [WatchCommand(hosts[S1].Node), WatchCommand(hosts[S2].Node), WatchCommand(hosts[S3].Node)];
 
         for (var i = 0; i < 2 * SnapshotEntries; i++) await hosts[S1].ProposeAsync("new");
         foreach (var id in hosts.Ids) await hosts.WaitFor(id, state => state.Log.Base.Index.Value >= SnapshotEntries);

@@ -38,13 +38,14 @@ public sealed class NodeDisposalTests
     public async Task State_machine_can_start_the_disposal_of_its_node()
     {
         var stateMachine = new DisposingStateMachine();
-        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, stateMachine));
-        var node = hosts.GetService<RaftNode<int, int, int>>();
+        await using var hosts = await HostCluster.StartNew(
+            1, (builder, raft) => builder.Services.AddRaft(raft).AddStateMachine(stateMachine));
+        var node = hosts.GetService<PlainNode<int, int, int>>();
         stateMachine.Dispose = () => node.DisposeAsync().AsTask();
 
         var proposal = node.ProposeAsync(1);
 
-        await node.Completion.WaitAsync(MaxWait);
+        await node.Node.Completion.WaitAsync(MaxWait);
         await stateMachine.Disposal.WaitAsync(MaxWait);
         await Task.WhenAny(proposal).WaitAsync(MaxWait);
         await hosts.First.StopAsync().WaitAsync(MaxWait);
@@ -105,7 +106,7 @@ public sealed class NodeDisposalTests
     public async Task Host_can_be_disposed_after_an_observer_of_the_node_has_failed()
     {
         var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
-        using var subscription = hosts.GetService<IObservable<RaftNode>>()
+        using var subscription = hosts.GetService<IRaftNode>().Role
             .Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
 
         await hosts.First.StopAsync();
@@ -136,12 +137,12 @@ public sealed class NodeDisposalTests
             || record.Message.Contains("has stopped without waiting", StringComparison.Ordinal)
             || record.Message.Contains("did not return within", StringComparison.Ordinal));
 
-    private sealed class DisposesNode(RaftNode node) : BackgroundService
+    private sealed class DisposesNode(IServiceProvider services) : BackgroundService
     {
-        protected override async Task ExecuteAsync(CancellationToken stoppingToken) => await node.DisposeAsync();
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken) => await services.GetNode().DisposeAsync();
     }
 
-    private sealed class DisposingStateMachine : JsonStateMachine<int, int, int>
+    private sealed class DisposingStateMachine : PlainStateMachine<int, int, int>
     {
         public Func<Task> Dispose { get; set; } = () => Task.CompletedTask;
 

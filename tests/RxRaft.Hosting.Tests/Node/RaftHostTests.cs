@@ -35,12 +35,12 @@ public sealed class RaftHostTests : IDisposable
     [Fact]
     public async Task Command_proposed_on_one_host_can_be_read_on_another()
     {
-        await using var hosts = await HostCluster.StartNew(3, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = await HostCluster.StartNew(3, ListNodes.Register);
         var nodes = hosts.Ids.Select(id => hosts.GetListNode(id)).ToList();
 
         Assert.Equal(1, await nodes[0].ProposeAsync("a").WaitAsync(MaxWait));
         Assert.Equal("a", await nodes[2].ReadAsync(state => state[0]).WaitAsync(MaxWait));
-        Assert.Same(nodes[0], hosts.GetNode(hosts.Ids[0]));
+        Assert.Equal(nodes[0].Id, hosts.GetService<IRaftNode>(hosts.Ids[0]).Id);
     }
 
     [Fact]
@@ -48,29 +48,11 @@ public sealed class RaftHostTests : IDisposable
     {
         await using var hosts = await HostCluster.StartNew(1, (builder, raft) =>
         {
-            builder.Services.AddSingleton(new ListStateMachine { InitialState = Array("first") });
-            builder.Services.AddRaft(raft, services => services.GetRequiredService<ListStateMachine>());
+            builder.Services.AddSingleton(new ListStateMachine { First = Array("first") });
+            builder.Services.AddRaft(raft).AddStateMachine(services => services.GetRequiredService<ListStateMachine>());
         });
 
         Assert.Equal(2, await hosts.GetListNode().ProposeAsync("second").WaitAsync(MaxWait));
-    }
-
-    [Fact]
-    public async Task Node_is_available_only_as_an_observable_before_the_start()
-    {
-        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
-
-        var failure = Assert.Throws<InvalidOperationException>(() => hosts.GetListNode());
-        Assert.Contains("has not started", failure.Message, StringComparison.Ordinal);
-        Assert.Contains("IObservable<RaftNode> or IObservable<RaftNode<...>>", failure.Message, StringComparison.Ordinal);
-
-        var startedNode = hosts.GetService<IObservable<RaftNode<Arr<string>, string, int>>>().FirstAsync()
-            .ToTask(ContinuationScheduler);
-        var elected = hosts.GetService<IObservable<Leadership>>().FirstAsync(leadership => leadership.Leader is not null)
-            .ToTask(ContinuationScheduler);
-        await hosts.First.StartAsync();
-        Assert.Same(hosts.GetNode(), await startedNode.WaitAsync(MaxWait));
-        Assert.Equal(new NodeId(1), (await elected.WaitAsync(MaxWait)).Leader);
     }
 
     [Theory]
@@ -82,8 +64,7 @@ public sealed class RaftHostTests : IDisposable
     {
         Environment.ExitCode = initialExitCode;
         using var restore = Disposable.Create(() => Environment.ExitCode = 0);
-        await using var hosts = await HostCluster.StartNew(
-            1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), $"StopHostOnFailure={stopHostOnFailure}");
+        await using var hosts = await HostCluster.StartNew(1, ListNodes.Register, $"StopHostOnFailure={stopHostOnFailure}");
 
         await Assert.ThrowsAnyAsync<Exception>(
             () => hosts.GetListNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(MaxWait));
@@ -98,20 +79,20 @@ public sealed class RaftHostTests : IDisposable
     [Fact]
     public async Task Injected_streams_fail_after_a_truthful_value_when_the_node_halts_although_its_host_continues()
     {
-        await using var hosts = await HostCluster.StartNew(
-            1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), "StopHostOnFailure=false");
-        var nodes   = Record(hosts.GetService<IObservable<RaftNode>>());
-        var leaders = Record(hosts.GetService<IObservable<Leadership>>().Select(leadership => leadership.Leader));
-        var leases  = Record(hosts.GetService<IObservable<Term?>>());
-        var work    = Record(hosts.GetService<IObservable<RaftNode>>().WhileLeader(run => Observable.Return(run.FencingToken)));
+        await using var hosts = await HostCluster.StartNew(1, ListNodes.Register, "StopHostOnFailure=false");
+        var node    = hosts.GetService<IRaftNode>();
+        var roles   = Record(node.Role);
+        var leaders = Record(node.Leadership.Select(leadership => leadership.Leader));
+        var leases  = Record(node.Lease);
+        var work    = Record(node.WhileLeader(run => Observable.Return(run.FencingToken)));
 
         await Assert.ThrowsAnyAsync<Exception>(
             () => hosts.GetListNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(MaxWait));
 
         Assert.Null((await leaders)[^2].Value);
         Assert.Null((await leases)[^2].Value);
-        Exception?[] errors = [(await nodes)[^1].Exception, (await leaders)[^1].Exception, (await leases)[^1].Exception];
-        var reason = hosts.GetListNode().Completion.Exception?.InnerException;
+        Exception?[] errors = [(await roles)[^1].Exception, (await leaders)[^1].Exception, (await leases)[^1].Exception];
+        var reason = hosts.GetNode().Completion.Exception?.InnerException;
         Assert.All([.. errors, (await work)[^1].Exception], error => Assert.Same(reason, error));
 
         static async Task<System.Reactive.Notification<T>[]> Record<T>(IObservable<T> stream) =>
@@ -121,10 +102,10 @@ public sealed class RaftHostTests : IDisposable
     [Fact]
     public async Task Services_can_observe_the_lease_and_run_leader_work_before_the_node_has_started()
     {
-        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
-        var lease = hosts.GetService<IObservable<Term?>>().FirstAsync(term => term is not null).ToTask(ContinuationScheduler);
-        var work = hosts.GetService<IObservable<RaftNode<Arr<string>, string, int>>>()
-            .WhileLeader((node, run) => Observable.Return((node.Id, run.FencingToken))).FirstAsync().ToTask(ContinuationScheduler);
+        await using var hosts = HostCluster.Create(1, ListNodes.Register);
+        var node = hosts.GetService<IRaftNode>();
+        var lease = node.Lease.FirstAsync(term => term is not null).ToTask(ContinuationScheduler);
+        var work = node.WhileLeader(run => Observable.Return((node.Id, run.FencingToken))).FirstAsync().ToTask(ContinuationScheduler);
 
         await hosts.First.StartAsync();
 
@@ -159,22 +140,21 @@ public sealed class RaftHostTests : IDisposable
     }
 
     [Fact]
-    public async Task Node_observable_completes_when_the_node_stops()
+    public async Task Injected_observable_completes_when_the_node_stops()
     {
         await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
-        var node  = hosts.GetNode();
-        var nodes = hosts.GetService<IObservable<RaftNode>>().ToList().ToTask(ContinuationScheduler);
+        var role = hosts.GetService<IRaftNode>().Role.LastAsync().ToTask(ContinuationScheduler);
 
         await hosts.First.StopAsync();
 
-        Assert.Same(node, Assert.Single(await nodes.WaitAsync(MaxWait)));
+        Assert.Equal(NodeRole.Follower, await role.WaitAsync(MaxWait));
     }
 
     [Fact]
     public async Task Options_can_be_set_in_code()
     {
         await using var hosts = await HostCluster.StartNew(1, (builder, raft) =>
-            builder.Services.AddRaft(options => raft.Bind(options), ListStateMachine.Instance));
+            builder.Services.AddRaft(options => raft.Bind(options)).AddStateMachine(ListStateMachine.Instance));
 
         Assert.Equal(1, await hosts.GetListNode().ProposeAsync("a").WaitAsync(MaxWait));
     }
@@ -196,8 +176,7 @@ public sealed class RaftHostTests : IDisposable
     {
         foreach (var (command, count) in new[] { ("a", 1), ("b", 2) })
         {
-            await using var hosts = await HostCluster.StartNew(
-                1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), $"DataDirectory={dataDirectory}");
+            await using var hosts = await HostCluster.StartNew(1, ListNodes.Register, $"DataDirectory={dataDirectory}");
             Assert.Equal(count, await hosts.GetListNode().ProposeAsync(command).WaitAsync(MaxWait));
         }
     }
@@ -253,8 +232,8 @@ public sealed class RaftHostTests : IDisposable
     [Fact]
     public async Task Failed_start_releases_the_storage_and_the_port()
     {
-        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft,
-            IStateMachine<Arr<string>, string, int> (_) => throw new InvalidOperationException("no state machine")),
+        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft)
+            .AddStateMachine<Arr<string>>(_ => throw new InvalidOperationException("no state machine")),
             $"DataDirectory={dataDirectory}");
         var options = hosts.GetService<IOptions<RaftOptions>>().Value;
 

@@ -45,7 +45,7 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     {
         await using var hosts = await StartHost();
         _ = hosts.GetListNode().ProposeAsync(HangingStateMachine.HangingCommand);
-        await hosts.GetListNode().Alarms.FirstAsync(alarms => alarms.Count > 0).Timeout(MaxWait);
+        await hosts.GetListNode().Node.Alarms.FirstAsync(alarms => alarms.Count > 0).Timeout(MaxWait);
 
         await Task.Run(() => hosts.First.StopAsync()).WaitAsync(TimeSpan.FromSeconds(15));      // the host would wait for 30 s
     }
@@ -62,7 +62,7 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     }
 
     private Task<HostCluster> StartHost(params string[] options) =>
-        HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, stateMachine), options);
+        HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft).AddStateMachine(stateMachine), options);
 
     private static async Task StopHost(HostCluster hosts)
     {
@@ -85,7 +85,7 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     }
 
     /// <summary>Hangs while it applies a certain command, or while it writes a state that is not empty into a snapshot.</summary>
-    private sealed class HangingStateMachine : IStateMachine<Arr<string>, string, int>, ISerializer<Arr<string>>
+    private sealed class HangingStateMachine : PlainStateMachine<Arr<string>, string, int>, ISerializer<Arr<string>>
     {
         public const string HangingCommand = "hang";
 
@@ -94,15 +94,15 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
 
         public bool HangsInSnapshots { get; set; }
 
-        public Arr<string> InitialState => ListStateMachine.Instance.InitialState;
+        public override Arr<string> InitialState => ListStateMachine.Instance.InitialState;
 
-        public ISerializer<Arr<string>> StateSerializer => this;
+        public override ISerializer<Arr<string>> StateFormat => this;
 
-        public ISerializer<string> CommandSerializer => ListStateMachine.Instance.CommandSerializer;
+        public override ISerializer<string> CommandFormat => ListStateMachine.Instance.CommandFormat;
 
-        public ISerializer<int> ResultSerializer => ListStateMachine.Instance.ResultSerializer;
+        public override ISerializer<int> ResultFormat => ListStateMachine.Instance.ResultFormat;
 
-        public (Arr<string> State, int Result) Apply(Arr<string> state, string command, ApplyContext context)
+        public override (Arr<string> State, int Result) Apply(Arr<string> state, string command, ApplyContext context)
         {
             if (command == HangingCommand) Operation.Run();
             return ListStateMachine.Instance.Apply(state, command, context);
@@ -111,9 +111,9 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
         public void Serialize(Arr<string> value, IBufferWriter<byte> writer)
         {
             if (HangsInSnapshots && !value.IsEmpty) Operation.Run();
-            ListStateMachine.Instance.StateSerializer.Serialize(value, writer);
+            ListStateMachine.Instance.StateFormat.Serialize(value, writer);
         }
 
-        public Arr<string> Deserialize(ReadOnlyMemory<byte> bytes) => ListStateMachine.Instance.StateSerializer.Deserialize(bytes);
+        public Arr<string> Deserialize(ReadOnlyMemory<byte> bytes) => ListStateMachine.Instance.StateFormat.Deserialize(bytes);
     }
 }

@@ -18,9 +18,9 @@ public sealed class StartChecksTests
         await using var hosts = await HostCluster.StartNew(1, (builder, section) =>
         {
             builder.Environment.EnvironmentName = environment;
-            builder.Services.AddRaft(section, new NewIds());
+            builder.Services.AddRaft(section).AddStateMachine(new NewIds());
         }, option == "" ? [] : [$"CheckDeterminism={option}"]);
-        var node = hosts.GetService<RaftNode<Guid, int, int>>();
+        var node = hosts.GetService<PlainNode<Guid, int, int>>();
 
         var failure = await Xunit.Record.ExceptionAsync(() => node.ProposeAsync(1));
 
@@ -33,8 +33,8 @@ public sealed class StartChecksTests
     [InlineData(false, "The outbox in state.Audit or state.Mails has no handler")]
     public async Task Host_does_not_start_with_an_outbox_that_has_no_handler(bool existsAtFirst, string message)
     {
-        await using var hosts = HostCluster.Create(1, (builder, section) =>
-            builder.Services.AddRaft(section, new TwoOutboxes(existsAtFirst)).AddOutbox<string, Sender>(post => post.Mails, key => key));
+        await using var hosts = HostCluster.Create(1, (builder, section) => builder.Services.AddRaft(section)
+            .AddStateMachine(new TwoOutboxes(existsAtFirst), machine => machine.AddOutbox<string, Sender>(post => post.Mails, Done)));
 
         var refusal = await Assert.ThrowsAsync<ArgumentException>(() => hosts.First.StartAsync());
 
@@ -45,8 +45,8 @@ public sealed class StartChecksTests
     public async Task Host_starts_if_each_of_its_outboxes_has_a_handler()
     {
         await using var hosts = HostCluster.Create(1, (builder, section) => builder.Services
-            .AddRaft(section, new TwoOutboxes(hasAudit: true))
-            .AddOutbox<string, Sender>(post => post.Mails, key => key).AddOutbox<string, Sender>(post => post.Audit!, key => key));
+            .AddRaft(section).AddStateMachine(new TwoOutboxes(hasAudit: true), machine => machine
+                .AddOutbox<string, Sender>(post => post.Mails, Done).AddOutbox<string, Sender>(post => post.Audit!, Done)));
 
         Assert.Null(await Xunit.Record.ExceptionAsync(() => hosts.First.StartAsync()));
     }
@@ -68,7 +68,9 @@ public sealed class StartChecksTests
         Assert.StartsWith(message, refusal?.Message ?? "has started", StringComparison.Ordinal);
     }
 
-    private sealed class NewIds : JsonStateMachine<Guid, int, int>
+    private static ICommand<Post> Done(string key) => new Plain<Post, string, int>(key);
+
+    private sealed class NewIds : PlainStateMachine<Guid, int, int>
     {
         public override Guid InitialState => default;
 
@@ -77,7 +79,7 @@ public sealed class StartChecksTests
 
     private sealed record Post(Outbox<string> Mails, Outbox<string>? Audit);
 
-    private sealed class TwoOutboxes(bool hasAudit) : JsonStateMachine<Post, string, int>
+    private sealed class TwoOutboxes(bool hasAudit) : PlainStateMachine<Post, string, int>
     {
         public override Post InitialState => new(new("mail"), hasAudit ? new("audit") : null);
 

@@ -30,7 +30,7 @@ public sealed class SingleNodeTests : IDisposable
         using var host = Create(Environments.Development);
         await StartAndPropose(host);
 
-        var address = host.Services.GetRequiredService<TcpTransport>().LocalEndPoint;
+        var address = host.Services.GetTransport().LocalEndPoint;
         var warning = Assert.Single(
             host.Services.GetFakeLogCollector().GetSnapshot(), log => log is { Level: LogLevel.Warning, Category: "RxRaft.Hosting" });
         Assert.Equal(IPAddress.Loopback, address.Address);
@@ -84,13 +84,13 @@ public sealed class SingleNodeTests : IDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
         builder.Logging.AddFakeLogging();
-        builder.Services.AddRaft(TestOptions.CreateSection(options), new ListStateMachine());
+        builder.Services.AddRaft(TestOptions.CreateSection(options)).AddStateMachine(new ListStateMachine());
         return builder.Build();
     }
 
     private static async Task<int> StartAndPropose(IHost host)
     {
         await host.StartAsync();
-        return await host.Services.GetRequiredService<IRaftClient<Arr<string>, string, int>>().ProposeAsync("a");
+        return await host.Services.GetPlainClient<Arr<string>, string, int>().ProposeAsync("a");
     }
 }

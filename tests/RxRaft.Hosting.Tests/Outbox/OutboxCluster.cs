@@ -10,9 +10,14 @@ namespace RxRaft.Hosting;
 /// <param name="Remove">A key.</param>
 public sealed record PostCommand(string[]? Add = null, string? Remove = null, bool Throws = false);
 
-internal sealed class PostStateMachine : JsonStateMachine<Outbox<string>, PostCommand, int>
+internal sealed class PostStateMachine : PlainStateMachine<Outbox<string>, PostCommand, int>
 {
     public override Outbox<string> InitialState => new("post");
+
+    public static void AddOutbox(
+        StateMachineBuilder<Outbox<string>> post, Func<string, PostCommand>? done = null, OutboxOptions? options = null) =>
+        post.AddOutbox<string, TestHandler>(
+            outbox => outbox, key => new Plain<Outbox<string>, PostCommand, int>(done?.Invoke(key) ?? new(Remove: key)), options);
 
     public override (Outbox<string> State, int Result) Apply(Outbox<string> outbox, PostCommand command, ApplyContext context)
     {
@@ -69,8 +74,8 @@ internal sealed class OutboxCluster : VirtualCluster<Outbox<string>, PostCommand
             { Injected = provider.GetRequiredService<WorkContext>() });
             if (getPriority is not null)
                 services.Configure<RaftOptions>(raft => raft.Protocol = raft.Protocol with { LeaderPriority = getPriority(node) });
-            services.AddRaft(raft => configure?.Invoke(raft), new PostStateMachine())
-                .AddOutbox<string, TestHandler>(outbox => outbox, done ?? (key => new(Remove: key)), limits);
+            services.AddRaft(raft => configure?.Invoke(raft))
+                .AddStateMachine(new PostStateMachine(), post => PostStateMachine.AddOutbox(post, done, limits));
         }
     }
 
@@ -83,7 +88,7 @@ internal sealed class OutboxCluster : VirtualCluster<Outbox<string>, PostCommand
 
     public IEnumerable<string> Texts => Deliveries.Select(delivery => delivery.Item.Value);
 
-    public IEnumerable<string> Waiting => LeaderNode.ReadStale().State.Items.Select(item => item.Value);
+    public IEnumerable<string> Waiting => LeaderNode.LatestState.State.Items.Select(item => item.Value);
 
     public OutboxCluster Add(params string[] texts) => Propose(new(texts));
 

@@ -63,7 +63,7 @@ public sealed class OutboxDrainTests
     public void Idle_outbox_does_not_delay_a_transfer()
     {
         using var post = new OutboxCluster();
-        var transfer = post.LeaderNode.Operators.TryTransferLeadership(post.Follower);
+        var transfer = post.LeaderNode.Node.Operators.TryTransferLeadership(post.Follower);
 
         post.Cluster.Await(transfer, TimeSpan.FromMilliseconds(100));
     }
@@ -74,7 +74,7 @@ public sealed class OutboxDrainTests
         using var post = Create(delivery => delivery.Sleep(0.4)).Add(Backlog).Run(0.5);
         var (old, dead) = (post.LeaderNode, post.Follower);
         post.Cluster.KillProcess(dead);
-        _ = old.Operators.TryTransferLeadership(dead);
+        _ = old.Node.Operators.TryTransferLeadership(dead);
         Assert.InRange(post.Run(4).Deliveries.Count, 64, 150);
 
         Begin(post, HandOver.Transfer);
@@ -103,10 +103,10 @@ public sealed class OutboxDrainTests
                 post.Cluster.Stop(post.Leader);
                 break;
             case HandOver.Transfer:
-                _ = post.LeaderNode.Operators.TryTransferLeadership(post.Follower);
+                _ = post.LeaderNode.Node.Operators.TryTransferLeadership(post.Follower);
                 break;
             case HandOver.Removal:
-                _ = post.LeaderNode.Operators.TryRemoveMember(post.Leader);
+                _ = post.LeaderNode.Node.Operators.TryRemoveMember(post.Leader);
                 break;
             case HandOver.PreferredLeader:
                 preferred = post.Follower;

@@ -67,7 +67,7 @@ public sealed class OutboxTests
         var (old, next) = (post.LeaderNode, post.Cluster.Nodes.First(node => node != post.Leader));
         post.Cluster.FreezeStateMachine(next, TimeSpan.FromSeconds(1));
         post.Run(0.3);
-        _ = old.Operators.TryTransferLeadership(next);
+        _ = old.Node.Operators.TryTransferLeadership(next);
         post.Run(3);
 
         Assert.Equal(next, post.Leader);
@@ -185,11 +185,10 @@ public sealed class OutboxTests
         var names = new TaskCompletionSource<(string?, string?)>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var hosts = await StartNew(1, (builder, raft) => builder.Services
             .AddScoped(_ => new TestHandler((_, _, token) => Block(token)))
-            .AddRaft(raft, new PostStateMachine())
-            .AddOutbox<string, TestHandler>(
-                outbox => outbox, key => new(Remove: key), new() { HandlerTimeout = TimeSpan.FromMilliseconds(200) }));
+            .AddRaft(raft).AddStateMachine(new PostStateMachine(), post =>
+                PostStateMachine.AddOutbox(post, options: new() { HandlerTimeout = TimeSpan.FromMilliseconds(200) })));
 
-        await hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>().ProposeAsync(new(["a"]));
+        await hosts.GetService<PlainNode<Outbox<string>, PostCommand, int>>().ProposeAsync(new(["a"]));
 
         Assert.Equal(("raft outbox", "raft observers"), await names.Task.WaitAsync(MaxWait));
 
@@ -213,8 +212,8 @@ public sealed class OutboxTests
             delivery => delivery.Sleep(delivery.Item.Receiver == "dead" ? 1000 : 0, obeysToken: false),
             limits: new() { ReceiverConcurrency = 2 });
         var first = post.Add("1@dead", "2@dead", "3@dead").Run(1).Leader;
-        _ = post.LeaderNode.Operators.TryTransferLeadership(post.Follower);
-        _ = post.Run(6).LeaderNode.Operators.TryTransferLeadership(first);
+        _ = post.LeaderNode.Node.Operators.TryTransferLeadership(post.Follower);
+        _ = post.Run(6).LeaderNode.Node.Operators.TryTransferLeadership(first);
         post.Run(6).Add("4@healthy").Run(0.2);
 
         Assert.Equal(["1@dead", "2@dead", "4@healthy"], post.Deliveries.Where(call => call.Node == first).Select(call => call.Item.Value));
@@ -227,8 +226,8 @@ public sealed class OutboxTests
         var (blockedCount, usedPool) = (0, false);
         await using var hosts = await StartNew(1, (builder, raft) => builder.Services
             .AddScoped(_ => new TestHandler((item, _, _) => item.Receiver is null ? Task.FromResult(sent.TrySetResult()) : Block(item)))
-            .AddRaft(raft, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key)));
-        var node = hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>();
+            .AddRaft(raft).AddStateMachine(new PostStateMachine(), post => PostStateMachine.AddOutbox(post)));
+        var node = hosts.GetService<PlainNode<Outbox<string>, PostCommand, int>>();
 
         await node.ProposeAsync(new([.. Enumerable.Repeat("@at once", 16), .. Enumerable.Repeat("@after await", 16)]));
         await allBlocked.Task.WaitAsync(MaxWait);
@@ -250,11 +249,10 @@ public sealed class OutboxTests
     [Fact]
     public void Wrong_options_are_refused_together()
     {
-        var raft = new ServiceCollection().AddRaft(_ => { }, new PostStateMachine());
         var wrong = new OutboxOptions { Concurrency = 0, HandlerTimeout = TimeSpan.FromDays(30) };
 
-        var failure =
-            Assert.Throws<ArgumentException>(() => raft.AddOutbox<string, TestHandler>(box => box, key => new(Remove: key), wrong));
+        var failure = Assert.Throws<ArgumentException>(() => new ServiceCollection().AddRaft(_ => { })
+            .AddStateMachine(new PostStateMachine(), post => PostStateMachine.AddOutbox(post, options: wrong)));
 
         Assert.StartsWith("Concurrency is 0: it must be at least 1; HandlerTimeout is 30.00:00:00", failure.Message);
     }
@@ -263,9 +261,11 @@ public sealed class OutboxTests
     public async Task Host_does_not_start_if_two_outboxes_have_one_name()
     {
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => StartNew(1, (builder, raft) => builder.Services
-            .AddRaft(raft, new PostStateMachine())
-            .AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key))
-            .AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key))));
+            .AddRaft(raft).AddStateMachine(new PostStateMachine(), post =>
+            {
+                PostStateMachine.AddOutbox(post);
+                PostStateMachine.AddOutbox(post);
+            })));
 
         Assert.StartsWith("Two outboxes are named 'post'", failure.Message);
     }
@@ -278,7 +278,7 @@ public sealed class OutboxTests
         await using var original = Create("test");
         await original.StartAll();
         await GetNode(original, S1).ProposeAsync(new(["a"]));
-        var key = GetNode(original, S1).ReadStale().State.Items[0].Key;
+        var key = GetNode(original, S1).LatestState.State.Items[0].Key;
         var backup = await original.Save(await original.GetService<RaftOperations>(S1).CreateBackupAsync());
         await original.Stop(S1, S2, S3);
         isReceiverUp = true;
@@ -292,7 +292,7 @@ public sealed class OutboxTests
         for (var i = 0; i < 20; i++)
         {
             await GetNode(clone, S1).ProposeAsync(new([$"{i}"]));
-            Assert.True(GetNode(clone, S1).State.HasAlarm(AlarmKind.OutboxPaused));
+            Assert.True(GetNode(clone, S1).Node.State.HasAlarm(AlarmKind.OutboxPaused));
         }
 
         await clone.GetService<RaftOperations>(S1).TakeSnapshotAsync();
@@ -320,11 +320,11 @@ public sealed class OutboxTests
             AddNode = (services, section) => services
                 .AddScoped(_ => new TestHandler((item, _, _) =>
                     isReceiverUp ? Task.FromResult(item.Value == "a" && sent.TrySetResult(item.Key)) : throw new IOException()))
-                .AddRaft(section, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, done => new(Remove: done)),
+                .AddRaft(section).AddStateMachine(new PostStateMachine(), post => PostStateMachine.AddOutbox(post)),
         };
 
-        static RaftNode<Outbox<string>, PostCommand, int> GetNode(DurableHosts hosts, NodeId id) =>
-            hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>(id);
+        static PlainNode<Outbox<string>, PostCommand, int> GetNode(DurableHosts hosts, NodeId id) =>
+            hosts.GetService<PlainNode<Outbox<string>, PostCommand, int>>(id);
     }
 
     [Fact]
@@ -336,10 +336,10 @@ public sealed class OutboxTests
             AddNode = (services, section) => services
                 .AddScoped(_ => new TestHandler((item, _, _) =>
                     isReceiverUp ? Task.FromResult(sent.TrySetResult(item.Value)) : throw new IOException()))
-                .AddRaft(section, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, done => new(Remove: done)),
+                .AddRaft(section).AddStateMachine(new PostStateMachine(), post => PostStateMachine.AddOutbox(post)),
         };
         await hosts.StartAll();
-        await hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>(S1).ProposeAsync(new(["a"]));
+        await hosts.GetService<PlainNode<Outbox<string>, PostCommand, int>>(S1).ProposeAsync(new(["a"]));
         var backup = await hosts.Save(await hosts.GetService<RaftOperations>(S1).CreateBackupAsync());
         await hosts.Wipe(S1, S2, S3);
         isReceiverUp = true;

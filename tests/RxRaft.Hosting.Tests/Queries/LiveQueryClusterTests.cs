@@ -7,7 +7,7 @@ using System.Runtime.InteropServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using RxRaft.Testing;
-using Change = RxRaft.FeedItem<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
+using Change = RxRaft.FeedItem<RxRaft.Hosting.Queries.Wallets>;
 
 namespace RxRaft.Hosting.Queries;
 
@@ -59,14 +59,15 @@ public sealed class LiveQueryClusterTests : WalletCluster
         {
             var (node, own) = (GetNode(id), new List<(LogIndex Index, Wallets State)>());
             node.LocalStates.Do(own.Add).Subscribe(applied => states[applied.Index] = applied.State);
-            node.ObserveChanges().Subscribe(change =>
+            node.Client.ObserveFeed().Subscribe(change =>
             {
-                if (change is Change.Applied applied) commands[applied.Position.Index] = applied.Command;
+                if (change is Change.Applied applied) commands[applied.Position.Index] = (WalletCommand)applied.Command;
                 if (change is Change.Reset { Cause: ResetCause.TooOld }) installedSnapshots++;
             });
             foreach (var owner in Enumerable.Range(0, WalletMachine.Owners))
             {
-                var values = Collect(node.Observe(random.Next(3) == 0 ? WalletMachine.Plain : WalletMachine.Keyed, owner).WithIndex());
+                var query = random.Next(3) == 0 ? WalletMachine.Plain : WalletMachine.Keyed;
+                var values = Collect(node.Client.Observe(query.For(owner)).WithIndex());
                 checks.Add(() => Assert.Equal(
                     own.Where(one => one.Index >= values[0].Index).Select(one => (one.Index, Result: one.State.Get(owner)))
                         .ToObservable().DistinctUntilChanged(value => value.Result).ToEnumerable(),
@@ -76,8 +77,8 @@ public sealed class LiveQueryClusterTests : WalletCluster
 
         void WatchRemotely(int owner)
         {
-            var values = Use(wallets => Collect(wallets.Observe(WalletMachine.Keyed, owner).WithIndex()));
-            var feed = Use(wallets => Collect(wallets.ObserveChanges(WalletMachine.Payments, owner)));
+            var values = Use(wallets => Collect(wallets.Observe(WalletMachine.Keyed.For(owner)).WithIndex()));
+            var feed = Use(wallets => Collect(wallets.ObserveFeed(WalletMachine.Payments.For(owner))));
             checks.Add(() =>
             {
                 Assert.All(values, value => Assert.Equal(states[value.Index].Get(owner), value.Value));
@@ -160,8 +161,8 @@ public sealed class LiveQueryClusterTests : WalletCluster
         var large = new RaftQuery<Wallets, int, string>("large", (all, owner) => $"{all.Get(owner),2000}");
         var tracked = new RaftQuery<Wallets, int, string>(large.Name, large.Read) { ResultSerializer = atNode };
         Start(Mode.Production, queries: [large]);
-        Use(wallets => wallets.Observe(large, 1).Subscribe(_ => remoteValues++));
-        GetNode(Leader).Observe(tracked, 1).Subscribe();        // it reads the same array that the connection sends
+        Use(wallets => wallets.Observe(large.For(1)).Subscribe(_ => remoteValues++));
+        GetClient(Leader).Observe(tracked.For(1)).Subscribe();        // it reads the same array that the connection sends
         Advance(1);
         Propose(new Pay(1));
 
@@ -175,7 +176,8 @@ public sealed class LiveQueryClusterTests : WalletCluster
     public void Thousands_of_observers_of_one_client_move_to_the_next_leader()
     {
         Start(Mode.Production);
-        var all = Use(wallets => Collect(Enumerable.Range(0, 5_000).Select(id => wallets.Observe(WalletMachine.Keyed, id % 2)).Merge()));
+        var all = Use(wallets =>
+            Collect(Enumerable.Range(0, 5_000).Select(id => wallets.Observe(WalletMachine.Keyed.For(id % 2))).Merge()));
         Advance(3);
 
         Cluster.KillProcess(Leader);
@@ -189,13 +191,13 @@ public sealed class LiveQueryClusterTests : WalletCluster
     public void Observer_that_was_served_waits_for_room_at_the_next_node_but_a_new_one_fails()
     {
         Start(Mode.Production, maxObservers: 600);
-        Use(wallets => Enumerable.Repeat(wallets.Observe(WalletMachine.Plain, 2), 599).Merge().Subscribe());
+        Use(wallets => Enumerable.Repeat(wallets.Observe(WalletMachine.Plain.For(2)), 599).Merge().Subscribe());
         var values = Observe(WalletMachine.Plain, 1);
         var others = Cluster.Nodes.Where(node => node != Leader)
-            .Select(node => Enumerable.Repeat(GetNode(node).States, 600).Merge().Subscribe()).ToList();
+            .Select(node => Enumerable.Repeat(GetClient(node).States, 600).Merge().Subscribe()).ToList();
         Cluster.KillProcess(Leader);
         Propose(new Pay(1));
-        var refused = Use(wallets => Collect(wallets.Observe(WalletMachine.Plain, 3).Materialize()));
+        var refused = Use(wallets => Collect(wallets.Observe(WalletMachine.Plain.For(3)).Materialize()));
         Advance(1);
 
         others.ForEach(other => other.Dispose());
@@ -212,7 +214,7 @@ public sealed class LiveQueryClusterTests : WalletCluster
     {
         Start(Mode.Production);
         Observe(WalletMachine.Plain, 1);
-        GetNode(Leader).Observe(WalletMachine.Plain, 1).Subscribe();
+        GetClient(Leader).Observe(WalletMachine.Plain.For(1)).Subscribe();
         Advance(1);
         Propose(new Pay(1));
 

@@ -4,7 +4,7 @@ using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
-using Change = RxRaft.FeedItem<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
+using Change = RxRaft.FeedItem<RxRaft.Hosting.Queries.Wallets>;
 
 namespace RxRaft.Hosting.Queries;
 
@@ -14,7 +14,8 @@ public sealed class LiveQueryTests : IDisposable
     private const int MaxObservers = 100, Window = 20;
 
     private readonly HistoricalScheduler scheduler = new(new DateTimeOffset(2027, 1, 1, 0, 0, 0, TimeSpan.Zero));
-    private readonly RaftNode<Wallets, WalletCommand, int> node;
+    private readonly RaftNode node;
+    private readonly IRaftClient<Wallets> client;
     private readonly RaftQuery<Wallets, int, long> balance;
     private readonly List<int> runs = [];
     private readonly List<RaftRequestException> errors = [];
@@ -22,9 +23,12 @@ public sealed class LiveQueryTests : IDisposable
     public LiveQueryTests()
     {
         node = WalletMachine.StartNode(scheduler, new() { MaxObservers = MaxObservers, MaxFeedCommands = Window });
+        client = node.GetClient<Wallets>();
         balance = new("balance", Read);
         Advance(2_000);
     }
+
+    private Wallets LatestState => node.Machines.Get<Wallets>().LatestState.State;
 
     public void Dispose() => node.StopImmediately();
 
@@ -43,8 +47,8 @@ public sealed class LiveQueryTests : IDisposable
     public void Views_and_single_observers_share_one_evaluation_for_the_keys_of_a_command()
     {
         var keyed = WalletMachine.AddKeys(balance);
-        node.Observe(keyed.ForEach(1, 2, 3)).Subscribe();
-        node.Observe(keyed.For(2), WalletMachine.Plain.For(2)).Subscribe();
+        client.Observe(keyed.ForEach(1, 2, 3)).Subscribe();
+        client.Observe(keyed.For(2), WalletMachine.Plain.For(2)).Subscribe();
         Observe(keyed, 2);
 
         Propose(new Pay(2));
@@ -151,7 +155,8 @@ public sealed class LiveQueryTests : IDisposable
 
     [Fact]
     public void Declaration_for_a_type_that_is_no_command_is_refused() => Assert.Contains(
-        "ChangedBy of the query 'balance'", Assert.Throws<ArgumentException>(() => node.Observe(balance.ChangedBy<Entity>(), 1)).Message);
+        "ChangedBy of the query 'balance'",
+        Assert.Throws<ArgumentException>(() => client.Observe(balance.ChangedBy<Entity>().For(1))).Message);
 
     [Fact]
     public void Query_that_throws_ends_only_the_observers_of_that_argument()
@@ -169,7 +174,7 @@ public sealed class LiveQueryTests : IDisposable
     [Fact]
     public void Observer_above_the_limit_is_refused_until_another_leaves()
     {
-        var others = Enumerable.Range(0, MaxObservers).Select(_ => node.States.Subscribe()).ToList();
+        var others = Enumerable.Range(0, MaxObservers).Select(_ => client.States.Subscribe()).ToList();
         Observe(balance, 1);
 
         others[0].Dispose();
@@ -182,7 +187,7 @@ public sealed class LiveQueryTests : IDisposable
     public void Observer_keeps_a_shared_result_when_the_other_one_leaves()
     {
         var values = Observe(balance, 1);
-        using (node.Observe(balance, 1).Subscribe()) Advance(10);
+        using (client.Observe(balance.For(1)).Subscribe()) Advance(10);
 
         Propose(new Pay(1));
 
@@ -192,7 +197,7 @@ public sealed class LiveQueryTests : IDisposable
     [Fact]
     public void Argument_without_observers_is_not_evaluated()
     {
-        using (node.Observe(balance, 1).Subscribe()) Observe(balance, 2);
+        using (client.Observe(balance.For(1)).Subscribe()) Observe(balance, 2);
 
         Propose(new Pay(1));
 
@@ -210,7 +215,7 @@ public sealed class LiveQueryTests : IDisposable
                 Argument = new([]),
                 MaxFrameBytes = int.MaxValue,
             })
-            .Select(result => unsent.Add(result.Evaluate(new(1), node.LatestState.State, needsValue: true)!)).ToList();
+            .Select(result => unsent.Add(result.Evaluate(new(1), LatestState, needsValue: true)!)).ToList();
         runs.Clear();
 
         GC.Collect();
@@ -235,7 +240,7 @@ public sealed class LiveQueryTests : IDisposable
     [InlineData(Window, true)]
     public async Task Slow_subscriber_with_a_key_is_reset_only_if_its_own_commands_have_left_the_window(int laterCommands, bool isReset)
     {
-        await using var items = node.ReadChangesAsync(WalletMachine.Payments, 1).Where(item => item is not Change.CaughtUp)
+        await using var items = client.ReadFeedAsync(WalletMachine.Payments.For(1)).Where(item => item is not Change.CaughtUp)
             .GetAsyncEnumerator();
         await items.MoveNextAsync();
         Propose(new Pay(1));
@@ -257,13 +262,13 @@ public sealed class LiveQueryTests : IDisposable
     public void Filter_with_keys_looks_at_a_command_once_for_all_subscribers()
     {
         var (calls, payments) = (0, new List<int>());
-        var filter = new FeedFilter<Wallets, WalletCommand, int, int>("own", (all, _) => all, keys: (command, _) =>
+        var filter = new FeedFilter<Wallets, int>("own", (all, _) => all, keys: (command, _) =>
         {
             calls++;
             return [((Pay)command).Owner];
         });
         foreach (var owner in Enumerable.Range(0, 50))
-            node.ObserveChanges(filter, owner).OfType<Change.Applied>().Subscribe(_ => payments.Add(owner));
+            client.ObserveFeed(filter.For(owner)).OfType<Change.Applied>().Subscribe(_ => payments.Add(owner));
         Advance(10);
 
         Propose(new Pay(7));
@@ -276,8 +281,8 @@ public sealed class LiveQueryTests : IDisposable
     [Fact]
     public void Filter_whose_keys_throw_ends_its_subscribers()
     {
-        var filter = new FeedFilter<Wallets, WalletCommand, int, int>("own", (all, _) => all, keys: (command, _) => [((Pay)command).Owner]);
-        node.ObserveChanges(filter, 1).Subscribe(_ => { }, error => errors.Add((RaftRequestException)error));
+        var filter = new FeedFilter<Wallets, int>("own", (all, _) => all, keys: (command, _) => [((Pay)command).Owner]);
+        client.ObserveFeed(filter.For(1)).Subscribe(_ => { }, error => errors.Add((RaftRequestException)error));
         Advance(10);
 
         Propose(new Bonus());
@@ -294,7 +299,7 @@ public sealed class LiveQueryTests : IDisposable
     private List<T> Observe<TArgument, T>(RaftQuery<Wallets, TArgument, T> query, TArgument argument)
     {
         var values = new List<T>();
-        node.Observe(query, argument).Subscribe(values.Add, error => errors.Add((RaftRequestException)error));
+        client.Observe(query.For(argument)).Subscribe(values.Add, error => errors.Add((RaftRequestException)error));
         Advance(10);
         runs.Clear();
         return values;
@@ -302,7 +307,7 @@ public sealed class LiveQueryTests : IDisposable
 
     private void Propose(params WalletCommand[] commands)
     {
-        var results = commands.Select(command => node.ProposeAsync(command)).ToList();
+        var results = commands.Select(command => client.ProposeAsync(command)).ToList();
         Advance(10);
         Assert.True(results.TrueForAll(result => result.IsCompletedSuccessfully));
     }

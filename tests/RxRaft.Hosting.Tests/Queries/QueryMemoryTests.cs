@@ -1,6 +1,5 @@
 using System.Reactive.Concurrency;
 using System.Runtime.CompilerServices;
-using WalletNode = RxRaft.RaftNode<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
 
 namespace RxRaft.Hosting.Queries;
 
@@ -10,20 +9,21 @@ public sealed class QueryMemoryTests
 {
     [Fact]
     public void Static_query_does_not_keep_a_stopped_node_alive() =>
-        AssertCollected(node => node.Observe(WalletMachine.Keyed, 1).Subscribe());
+        AssertCollected(client => client.Observe(WalletMachine.Keyed.For(1)).Subscribe());
 
     [Fact]
     public void Static_filter_with_keys_does_not_keep_a_stopped_node_alive() =>
-        AssertCollected(node => node.ObserveChanges(WalletMachine.Payments, 1).Subscribe());
+        AssertCollected(client => client.ObserveFeed(WalletMachine.Payments.For(1)).Subscribe());
 
     [Fact]
     public void Node_forgets_a_filter_whose_last_subscriber_has_left()
     {
         var scheduler = new HistoricalScheduler();
         var node = WalletMachine.StartNode(scheduler);
-        var captured = UseNewFilter(node, scheduler);
+        var client = node.GetClient<Wallets>();
+        var captured = UseNewFilter(client, scheduler);
 
-        node.ProposeAsync(new Pay(1));
+        client.ProposeAsync(new Pay(1));
         scheduler.AdvanceBy(TimeSpan.FromSeconds(2));
         GC.Collect();
 
@@ -32,15 +32,15 @@ public sealed class QueryMemoryTests
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static WeakReference UseNewFilter(WalletNode node, HistoricalScheduler scheduler)
+    private static WeakReference UseNewFilter(IRaftClient<Wallets> client, HistoricalScheduler scheduler)
     {
         int[] keys = [1];
-        var filter = new FeedFilter<Wallets, WalletCommand, int, int>("new", (wallets, _) => wallets, keys: (_, _) => keys);
-        using (node.ObserveChanges(filter, 1).Subscribe()) scheduler.AdvanceBy(TimeSpan.FromSeconds(2));
+        var filter = new FeedFilter<Wallets, int>("new", (wallets, _) => wallets, keys: (_, _) => keys);
+        using (client.ObserveFeed(filter.For(1)).Subscribe()) scheduler.AdvanceBy(TimeSpan.FromSeconds(2));
         return new(keys);
     }
 
-    private static void AssertCollected(Func<WalletNode, IDisposable> subscribe)
+    private static void AssertCollected(Func<IRaftClient<Wallets>, IDisposable> subscribe)
     {
         var (node, scheduler) = RunAndStop(subscribe);
 
@@ -51,13 +51,13 @@ public sealed class QueryMemoryTests
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static (WeakReference Node, WeakReference Scheduler) RunAndStop(Func<WalletNode, IDisposable> subscribe)
+    private static (WeakReference Node, WeakReference Scheduler) RunAndStop(Func<IRaftClient<Wallets>, IDisposable> subscribe)
     {
         var scheduler = new HistoricalScheduler();
         var node = WalletMachine.StartNode(scheduler);
-        subscribe(node);
+        subscribe(node.GetClient<Wallets>());
         scheduler.AdvanceBy(TimeSpan.FromSeconds(2));
         node.StopImmediately();
-        return (new(node), new(scheduler));
+        return (new(node.Machines.Get<Wallets>()), new(scheduler));
     }
 }

@@ -5,7 +5,7 @@ using System.Reactive.Threading.Tasks;
 using System.Threading.Tasks;
 using RxRaft.Testing;
 using static RxRaft.Hosting.Queries.WalletMachine;
-using IWallets = RxRaft.IRaftClient<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
+using IWallets = RxRaft.IRaftClient<RxRaft.Hosting.Queries.Wallets>;
 
 namespace RxRaft.Hosting.Queries;
 
@@ -87,8 +87,8 @@ public sealed class ViewTests : WalletCluster
         {
             var node = GetNode(id);
             node.LocalStates.Subscribe(applied => states[applied.Index] = applied.State);
-            node.ObserveChanges().OfType<FeedItem<Wallets, WalletCommand, int>.Reset>().Skip(1).Subscribe(_ => installedSnapshots++);
-            for (var i = 0; i < 3; i++) Watch(node, id);
+            node.Client.ObserveFeed().OfType<FeedItem<Wallets>.Reset>().Skip(1).Subscribe(_ => installedSnapshots++);
+            for (var i = 0; i < 3; i++) Watch(node.Client, id);
         }
 
         Unit Watch(IWallets wallets, NodeId? node)
@@ -189,7 +189,7 @@ public sealed class ViewTests : WalletCluster
 
         Cluster.Await(Use(isRemote, wallets =>
         {
-            var (view, single) = (wallets.Observe(Keyed.ForEach(0, 1, 2), Plain.For(0)), wallets.Observe(Keyed, 0));
+            var (view, single) = (wallets.Observe(Keyed.ForEach(0, 1, 2), Plain.For(0)), wallets.Observe(Keyed.For(0)));
             var (views, singles, states) = (Collect(view), Collect(single), Collect(wallets.States));
             return Task.WhenAll(
                 PayAsync(0, single, () => singles[^1]), PayAsync(1, view, () => views[^1].Item1[1]),
@@ -211,7 +211,7 @@ public sealed class ViewTests : WalletCluster
     public void Wait_outlasts_a_failover_and_repeats_no_value()
     {
         Start(Mode.Simulation);
-        var balances = Use(wallets => wallets.Observe(Keyed, 1));
+        var balances = Use(wallets => wallets.Observe(Keyed.For(1)));
         var values = Use(_ => Collect(balances));
         Advance(1);
 
@@ -242,7 +242,7 @@ public sealed class ViewTests : WalletCluster
     public void Wait_fails_if_the_subscription_has_failed_before()
     {
         Start(Mode.Simulation, queries: [Inverse]);
-        var values = GetNode(Leader).Observe(Inverse, 1);
+        var values = GetClient(Leader).Observe(Inverse.For(1));
         values.Subscribe(_ => { }, _ => { });
         Propose(new Pay(1, -1));
         Propose(new Pay(1, 2));
@@ -255,12 +255,12 @@ public sealed class ViewTests : WalletCluster
     {
         Start(Mode.Simulation);
 
-        Assert.Throws<InvalidOperationException>(() => Cluster.Await(GetNode(Leader).Observe(Keyed, 1).WaitUntilCurrentAsync()));
+        Assert.Throws<InvalidOperationException>(() => Cluster.Await(GetClient(Leader).Observe(Keyed.For(1)).WaitUntilCurrentAsync()));
     }
 
     [Theory]
     [InlineData(false, "Observe"), InlineData(true, "Observe"), InlineData(false, "Read"), InlineData(true, "Read")]
-    [InlineData(false, "ObserveChanges"), InlineData(true, "ObserveChanges")]
+    [InlineData(false, "ObserveFeed"), InlineData(true, "ObserveFeed")]
     public void Retry_makes_four_attempts_a_second(bool isRemote, string call)
     {
         Start(Mode.Simulation, queries: [Inverse]);
@@ -274,9 +274,9 @@ public sealed class ViewTests : WalletCluster
 
         IObservable<long> Create(IWallets wallets) => call switch
         {
-            "Observe" => wallets.Observe(Inverse, 1),
-            "Read" => wallets.Read(Inverse, 1),
-            _ => wallets.ObserveChanges(Payments, 1).Select(_ => 0L),
+            "Observe" => wallets.Observe(Inverse.For(1)),
+            "Read" => wallets.Read(Inverse.For(1)),
+            _ => wallets.ObserveFeed(Payments.For(1)).Select(_ => 0L),
         };
     }
 }

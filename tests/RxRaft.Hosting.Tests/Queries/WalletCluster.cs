@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using RxRaft.Testing;
-using IWallets = RxRaft.IRaftClient<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
+using IWallets = RxRaft.IRaftClient<RxRaft.Hosting.Queries.Wallets>;
 
 namespace RxRaft.Hosting.Queries;
 
@@ -34,12 +34,12 @@ public abstract class WalletCluster : VirtualCluster
         var random = new Random(seed);
         var options = SimulatedClusterOptions.Create(nodes: 3, (ulong)seed) with { CheckDeterminism = false, CustomizeNode = Customize };
         Create(options, Register, failOnExceptions: queries is null).Start();
-        client = Cluster.AddClient("web", (IServiceCollection services) => services.AddRaftClient(_ => { }, new WalletMachine(2)));
+        client = Cluster.AddClient("web", services => services.AddRaftClient(_ => { }).AddStateMachine(new WalletMachine(2)));
         Advance(5);
 
         void Register(NodeId node, IServiceCollection services) => services
             .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)))
-            .AddRaft(_ => { }, new WalletMachine(MaxLevel)).ServeClients(queries ?? WalletMachine.Queries);
+            .AddRaft(_ => { }).AddStateMachine(new WalletMachine(MaxLevel, queries)).ServeClients();
 
         RaftNodeOptions Customize(RaftNodeOptions node) => node with
         {
@@ -57,7 +57,9 @@ public abstract class WalletCluster : VirtualCluster
         };
     }
 
-    private protected RaftNode<Wallets, WalletCommand, int> GetNode(NodeId node) => Cluster.GetNode<Wallets, WalletCommand, int>(node);
+    private protected StateMachineNode<Wallets> GetNode(NodeId node) => Cluster[node].Machines.Get<Wallets>();
+
+    private protected IWallets GetClient(NodeId node) => Cluster.GetClient<Wallets>(node);
 
     private protected T Use<T>(Func<IWallets, T> call) => Use<IWallets, T>(client, call);
 
@@ -66,7 +68,7 @@ public abstract class WalletCluster : VirtualCluster
 
     private protected List<long> Observe(RaftQuery<Wallets, int, long> query, int owner)
     {
-        var values = Use(wallets => Collect(wallets.Observe(query, owner)));
+        var values = Use(wallets => Collect(wallets.Observe(query.For(owner))));
         Advance(0.2);
         return values;
     }

@@ -2,7 +2,6 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 using System.Reactive.Concurrency;
-using System.Text.Json.Serialization;
 
 namespace RxRaft.Hosting.Queries;
 
@@ -15,25 +14,38 @@ internal sealed record Wallets(ImmutableSortedDictionary<int, long> Balances)
     public Wallets AddToAll(long amount) => Balances.Keys.Aggregate(this, (wallets, owner) => wallets.Add(owner, amount));
 }
 
-[JsonDerivedType(typeof(Pay), "pay"), JsonDerivedType(typeof(Move), "move"), JsonDerivedType(typeof(Bonus), "bonus")]
-[JsonDerivedType(typeof(Raffle), "raffle"), JsonDerivedType(typeof(Audit), "audit")]
-internal abstract record WalletCommand;
+internal abstract record WalletCommand : ICommand<Wallets, int>
+{
+    public (Wallets State, int Result) Apply(Wallets state, ApplyContext context) => this switch
+    {
+        Pay(var owner, var amount) => (state.Add(owner, amount), 0),
+        Move(var from, var to) => (state.Add(from, -1).Add(to, 1), 0),
+        Bonus => (state.AddToAll(1), 0),
+        Raffle when (int)(context.Index.Value % WalletMachine.Owners) is var winner => (state.Add(winner, 1), winner),
+        _ => (state, 0),
+    };
+}
 
+[RaftCommand("pay")]
 internal sealed record Pay(int Owner, long Amount = 1) : WalletCommand;
 
+[RaftCommand("move")]
 internal sealed record Move(int From, int To) : WalletCommand;
 
 /// <summary>Changes all wallets.</summary>
+[RaftCommand("bonus")]
 internal sealed record Bonus : WalletCommand;
 
 /// <summary>Changes a wallet that only its result names.</summary>
+[RaftCommand("raffle")]
 internal sealed record Raffle : WalletCommand;
 
 /// <summary>Changes nothing.</summary>
+[RaftCommand("audit")]
 internal sealed record Audit : WalletCommand;
 
 /// <summary>Its second level adds 1,000 to each wallet.</summary>
-internal sealed class WalletMachine(int maxLevel = 1) : JsonStateMachine<Wallets, WalletCommand, int>
+internal sealed class WalletMachine(int maxLevel = 1, RaftQuery[]? queries = null) : RaftStateMachine<Wallets>
 {
     public const int Owners = 6;
 
@@ -45,10 +57,10 @@ internal sealed class WalletMachine(int maxLevel = 1) : JsonStateMachine<Wallets
     public static readonly RaftQuery<Wallets, int, long> Incomplete =
         new RaftQuery<Wallets, int, long>("incomplete", (wallets, owner) => wallets.Get(owner)).ChangedBy((Pay pay) => [pay.Owner]);
 
-    public static readonly FeedFilter<Wallets, WalletCommand, int, int> Payments =
+    public static readonly FeedFilter<Wallets, int> Payments =
         new("payments", (wallets, _) => wallets, keys: (command, _) => command is Pay pay ? [pay.Owner] : []);
 
-    public static readonly RaftQuery[] Queries = [Plain, Keyed, Incomplete, Payments];
+    public override IEnumerable<RaftQuery> Queries => queries ?? base.Queries;
 
     public override Wallets InitialState => new(ImmutableSortedDictionary<int, long>.Empty);
 
@@ -71,7 +83,7 @@ internal sealed class WalletMachine(int maxLevel = 1) : JsonStateMachine<Wallets
 
     /// <summary>Starts a cluster of one node, with the settings of production.</summary>
     /// <param name="scheduler">Null for real threads.</param>
-    public static RaftNode<Wallets, WalletCommand, int> StartNode(IScheduler? scheduler, Limits? limits = null)
+    public static RaftNode StartNode(IScheduler? scheduler, Limits? limits = null)
     {
         var members = ClusterConfiguration.Of(1);
         var options = new RaftNodeOptions
@@ -88,13 +100,4 @@ internal sealed class WalletMachine(int maxLevel = 1) : JsonStateMachine<Wallets
     }
 
     public override Wallets UpgradeState(Wallets state, int featureLevel) => state.AddToAll(1_000);
-
-    public override (Wallets State, int Result) Apply(Wallets state, WalletCommand command, ApplyContext context) => command switch
-    {
-        Pay(var owner, var amount) => (state.Add(owner, amount), 0),
-        Move(var from, var to) => (state.Add(from, -1).Add(to, 1), 0),
-        Bonus => (state.AddToAll(1), 0),
-        Raffle when (int)(context.Index.Value % Owners) is var winner => (state.Add(winner, 1), winner),
-        _ => (state, 0),
-    };
 }

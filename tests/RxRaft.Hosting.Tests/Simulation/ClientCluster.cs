@@ -22,13 +22,13 @@ internal sealed class ClientCluster : VirtualCluster
 
         void Register(NodeId node, IServiceCollection services)
         {
-            var raft = services.AddRaft(own => own.Cluster = "counter", new Counter());
-            if (servesClients) raft.ServeClients(Total);
+            var raft = services.AddRaft(own => own.Cluster = "counter").AddStateMachine(new Counter { GivenQueries = [Total] });
+            if (servesClients) raft.ServeClients();
         }
     }
 
     public static void AddCounter(IServiceCollection services) =>
-        services.AddRaftClient(TestOptions.CreateSection(), new Counter());
+        services.AddRaftClient(TestOptions.CreateSection()).AddStateMachine(new Counter());
 
     /// <summary>Adds a client that is connected to the leader, and has a session.</summary>
     public SimulatedClient Connect(string name = "w1")
@@ -38,7 +38,7 @@ internal sealed class ClientCluster : VirtualCluster
         return client;
     }
 
-    public T Call<T>(SimulatedClient client, Func<IRaftClient<int, int, int>, T> call) => Use(client, call);
+    public T Call<T>(SimulatedClient client, Func<PlainClient<int, int, int>, T> call) => Use(client, call);
 
     public Task<int> Propose(SimulatedClient client, int amount) => Call(client, counter => counter.ProposeAsync(amount));
 }

@@ -20,10 +20,10 @@ public sealed class FullLogRemedyTests
 
         Assert.True(Propose("the remedy") > 1);
 
-        int Propose(string command) => test.Call(test.Leader, (RaftNode<Arr<string>, string, int> node) => node.ProposeAsync(command));
+        int Propose(string command) => test.Call(test.Leader, (PlainNode<Arr<string>, string, int> node) => node.ProposeAsync(command));
     }
 
     private static Action<IServiceCollection> AddNode(long maxLogBytes) => services => services.AddRaft(
-        options => options.Protocol = options.Protocol with { Snapshots = new() { Entries = 5, MaxLogBytes = maxLogBytes } },
-        ListStateMachine.Instance);
+        options => options.Protocol = options.Protocol with { Snapshots = new() { Entries = 5, MaxLogBytes = maxLogBytes } })
+        .AddStateMachine(ListStateMachine.Instance);
 }

@@ -59,7 +59,7 @@ public sealed class ReplacedClusterTests : IDisposable
     [InlineData(true)]
     public void Subscription_fails_instead_of_waiting_for_a_cluster_that_was_replaced(bool isFeed)
     {
-        var subscription = test.Call<Task>(client, counter => isFeed ? counter.ObserveChanges().ToTask() : counter.States.ToTask());
+        var subscription = test.Call<Task>(client, counter => isFeed ? counter.ObserveFeed().ToTask() : counter.States.ToTask());
 
         test.ReplaceCluster(StorageBackup.Blank);
 

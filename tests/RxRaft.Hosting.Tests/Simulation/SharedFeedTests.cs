@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
-using Item = RxRaft.FeedItem<RxRaft.Hosting.Simulation.SharedFeedTests.Ledger, int, int>;
+using Item = RxRaft.FeedItem<RxRaft.Hosting.Simulation.SharedFeedTests.Ledger>;
 
 namespace RxRaft.Hosting.Simulation;
 
@@ -18,13 +18,14 @@ public sealed class SharedFeedTests : IDisposable
     private readonly CancellationTokenSource end = new();
     private SimulatedCluster cluster = null!;
     private SimulatedClient server = null!;
-    private SharedFeed<Ledger, int, int> feed = null!;
+    private SharedFeed<Ledger> feed = null!;
     private int count;
 
-    private RaftNode<Ledger, int, int> Leader => cluster.GetNode<Ledger, int, int>(cluster.Leader!.Value);
+    private PlainNode<Ledger, int, int> Leader => cluster.GetPlainNode<Ledger, int, int>(cluster.Leader!.Value);
 
-    private int Subscriptions =>
-        cluster.RunningNodes.Sum(node => cluster.GetNode<Ledger, int, int>(node).Feed.Confirmations.SubscriberCount);
+    private NodeFeed<Ledger> LeaderFeed => Leader.Node.Machines.Get<Ledger>().Feed;
+
+    private int Subscriptions => cluster.RunningNodes.Sum(node => cluster[node].Machines.Get<Ledger>().Feed.Confirmations.SubscriberCount);
 
     public void Dispose()
     {
@@ -53,7 +54,7 @@ public sealed class SharedFeedTests : IDisposable
     {
         Start();
         AssertCurrent(Open());
-        var foreign = new FeedPosition(new(Leader.Feed.History.Value + 1), Leader.Feed.Window.Latest.Entry);
+        var foreign = new FeedPosition(new(LeaderFeed.History.Value + 1), LeaderFeed.Window.Latest.Entry);
 
         for (var i = 0; i < 30; i++)
         {
@@ -255,11 +256,11 @@ public sealed class SharedFeedTests : IDisposable
     private void Start(long windowBytes = 1 << 20, int nodeWindow = 10_000)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => services
-            .AddRaft(node => node.Protocol = node.Protocol with { Limits = new() { MaxFeedCommands = nodeWindow } }, new Counter())
-            .ServeClients());
+            .AddRaft(node => node.Protocol = node.Protocol with { Limits = new() { MaxFeedCommands = nodeWindow } })
+            .AddStateMachine(new Counter()).ServeClients());
         cluster = new SimulatedCluster(options, new TestScheduler()).Start();
-        server = cluster.AddClient("web", services => services.AddRaftClient(_ => { }, machine));
-        var sender = cluster.Invoke(server, services => services.GetRequiredService<RaftClient<Ledger, int, int>>().Sender);
+        server = cluster.AddClient("web", services => services.AddRaftClient(_ => { }).AddStateMachine(machine));
+        var sender = cluster.Invoke(server, services => services.GetRequiredService<IRaftClient<Ledger>>().GetOwner().Sender);
         feed = new(new(sender, machine), sender) { MaxBytes = windowBytes };
         Advance(5);
     }
@@ -271,7 +272,7 @@ public sealed class SharedFeedTests : IDisposable
         for (var i = 0; i < times; i++) count = cluster.Await(Leader.ProposeAsync(1));
     }
 
-    private FeedPosition GetPosition() => new(Leader.Feed.History, Leader.Feed.Window.Latest.Entry);
+    private FeedPosition GetPosition() => new(LeaderFeed.History, LeaderFeed.Window.Latest.Entry);
 
     private Page Open(FeedPosition? after = null, int seenCount = 0, bool skips = false, CancellationToken? token = null)
     {
@@ -340,21 +341,21 @@ public sealed class SharedFeedTests : IDisposable
         }
     }
 
-    private sealed class Counter : IStateMachine<Ledger, int, int>
+    private sealed class Counter : PlainStateMachine<Ledger, int, int>
     {
         public int Downloads { get; private set; }
 
         public bool CanReadCommands { get; set; } = true;
 
-        public Ledger InitialState => new(0, new string('x', 5_000));
+        public override Ledger InitialState => new(0, new string('x', 5_000));
 
-        public ISerializer<Ledger> StateSerializer => new Watched<Ledger>(() => Downloads++);
+        public override ISerializer<Ledger> StateFormat => new Watched<Ledger>(() => Downloads++);
 
-        public ISerializer<int> CommandSerializer => new Watched<int>(() => Assert.True(CanReadCommands));
+        public override ISerializer<int> CommandFormat => new Watched<int>(() => Assert.True(CanReadCommands));
 
-        public ISerializer<int> ResultSerializer => new Watched<int>(() => { });
+        public override ISerializer<int> ResultFormat => new Watched<int>(() => { });
 
-        public (Ledger State, int Result) Apply(Ledger state, int command, ApplyContext context) =>
+        public override (Ledger State, int Result) Apply(Ledger state, int command, ApplyContext context) =>
             (state with { Count = state.Count + command }, state.Count + command);
     }
 

@@ -32,7 +32,7 @@ public sealed class SimulatedClientMistakeTests : IDisposable
     }
 
     [Fact]
-    public void Nodes_must_know_the_query() => Fails<RaftRequestException>("pass it to ServeClients", () =>
+    public void Nodes_must_know_the_query() => Fails<RaftRequestException>("add it to its Queries", () =>
         test.Cluster.Await(test.Call(test.Connect(), counter => counter.ReadAsync(new RaftQuery<int, int>("half", total => total / 2)))));
 
     [Theory]
@@ -48,10 +48,10 @@ public sealed class SimulatedClientMistakeTests : IDisposable
     [Fact]
     public void Command_of_another_state_machine_is_rejected()
     {
-        var worker = Cluster.AddClient("w1", services => services.AddRaftClient(_ => { }, new OldShop()));
+        var worker = Cluster.AddClient("w1", services => services.AddRaftClient(_ => { }).AddStateMachine(new OldShop()));
 
         var order = Cluster.Invoke(worker, services =>
-            services.GetRequiredService<IRaftClient<OldShop.Stock, OldShop.Order, OldShop.Stock>>().ProposeAsync(new()));
+            services.GetPlainClient<OldShop.Stock, OldShop.Order, OldShop.Stock>().ProposeAsync(new()));
 
         Fails<RaftRequestException>("cannot read the command", () => test.Cluster.Await(order));
     }
@@ -62,12 +62,13 @@ public sealed class SimulatedClientMistakeTests : IDisposable
         Fails<InvalidOperationException>("have no client", () => Cluster.AddClient("w1", _ => { }));
         Fails<InvalidOperationException>("instead of AddRaft", () => Cluster.AddClient("w1", services => services.AddRaft(_ => { })));
         Fails<NotSupportedException>("several Raft clusters", () =>
-            Cluster.AddClient("w1", services => AddCounter(services.AddRaftClient(_ => { }, new OldShop()).Services)));
+            Cluster.AddClient("w1", services => AddCounter(services.AddRaftClient(_ => { }).AddStateMachine(new OldShop()).Services)));
     }
 
     [Fact]
     public void Wrong_option_fails_the_test() => Fails<PropertyViolationException>("SilenceTimeout is", () =>
-        Cluster.AddClient("w1", services => services.AddRaftClient(options => options.SilenceTimeout = TimeSpan.Zero, new OldShop())));
+        Cluster.AddClient("w1", services =>
+            services.AddRaftClient(options => options.SilenceTimeout = TimeSpan.Zero).AddStateMachine(new OldShop())));
 
     [Fact]
     public void Client_that_is_made_by_hand_is_refused()
@@ -111,10 +112,10 @@ public sealed class SimulatedClientMistakeTests : IDisposable
 
         Fails<PropertyViolationException>("observer's mistake", () => test.Advance(seconds: 2));
 
-        IObservable<int> Select(IRaftClient<int, int, int> counter) => stream switch
+        IObservable<int> Select(PlainClient<int, int, int> counter) => stream switch
         {
             "Observe" => counter.Observe(Total),
-            "Changes" => counter.ObserveChanges().Select(_ => 0),
+            "Changes" => counter.ObserveFeed().Select(_ => 0),
             _ => counter.ProposeInOrder(Observable.Return(1)),
         };
     }

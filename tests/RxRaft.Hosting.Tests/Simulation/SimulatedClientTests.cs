@@ -24,7 +24,7 @@ public sealed class SimulatedClientTests : IDisposable
     {
         var section = TestOptions.CreateSection(("Cluster", "shop"), ("Addresses:0", "db.example:1"), ("Tls:CertificatePath", "no.pem"));
 
-        var worker = Cluster.AddClient("w1", services => services.AddRaftClient(section, new Counter()));
+        var worker = Cluster.AddClient("w1", services => services.AddRaftClient(section).AddStateMachine(new Counter()));
 
         Assert.Equal(5, test.Cluster.Await(test.Propose(worker, 5)));
         Assert.DoesNotContain(test.Lines, line => line.Contains("w1  Warning", StringComparison.Ordinal));
@@ -41,7 +41,7 @@ public sealed class SimulatedClientTests : IDisposable
 
         static async Task<int[]> UseAsync(IServiceProvider services)
         {
-            var counter = services.GetRequiredService<IRaftClient<int, int, int>>();
+            var counter = services.GetPlainClient<int, int, int>();
             return
             [
                 await counter.ProposeAsync(1),
@@ -49,8 +49,8 @@ public sealed class SimulatedClientTests : IDisposable
                 await counter.Observe(Total).FirstAsync(),
                 .. await counter.ProposeResumable("numbers", _ => AsyncEnumerable.Range(2, 2)).ToListAsync(),
                 await counter.ReadStateAsync().ConfigureAwait(false),
-                (await counter.ReadStaleAsync(Total)).Result,
-                ((FeedItem<int, int, int>.Reset)await counter.ReadChangesAsync().FirstAsync()).State,
+                (await counter.Client.ReadStaleAsync(Total)).Result,
+                ((FeedItem<int>.Reset)await counter.Client.ReadFeedAsync().FirstAsync()).State,
             ];
         }
     }
@@ -107,7 +107,7 @@ public sealed class SimulatedClientTests : IDisposable
         test.Cluster.Await(Operate(operations => operations.TransferLeadershipAsync(Spare)));
 
         Assert.Equal(1, test.Cluster.Await(test.Propose(worker, 1)));
-        Assert.Equal(Spare, test.Call(worker, counter => ((RaftClient<int, int, int>)counter).CurrentNode));
+        Assert.Equal(Spare, test.Call(worker, counter => counter.Client.GetOwner().CurrentNode));
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class SimulatedClientTests : IDisposable
         var worker = test.Connect();
         Cluster.Await(test.Propose(worker, 1));
         test.Advance(1);
-        var connections = test.Call(worker, counter => ((RaftClient<int, int, int>)counter).Connections);
+        var connections = test.Call(worker, counter => counter.Client.GetOwner().Connections);
         var counts = new List<int>();
 
         connections.Select(all => all.Count(one => one.IsConnected)).DistinctUntilChanged().Append(-1).Subscribe(counts.Add);
@@ -124,7 +124,7 @@ public sealed class SimulatedClientTests : IDisposable
 
         Cluster.KillProcess(Cluster.Nodes[0]);
         test.Advance(1);
-        _ = test.Call(worker, counter => ((IAsyncDisposable)counter).DisposeAsync().AsTask());
+        _ = test.Call(worker, counter => counter.Client.GetOwner().DisposeAsync().AsTask());
         test.Advance(1);
         Assert.Equal([3, 2, 0, -1], counts);
     }
@@ -200,7 +200,7 @@ public sealed class SimulatedClientTests : IDisposable
         var start = Cluster.Now;
 
         Cluster.Network.Faults = NetworkFaults.None with { MinLatency = TimeSpan.Zero, MaxLatency = TimeSpan.FromMilliseconds(80) };
-        test.Cluster.Await(test.Call(worker, counter => counter.ReadStaleAsync(Total)));
+        test.Cluster.Await(test.Call(worker, counter => counter.Client.ReadStaleAsync(Total)));
 
         Assert.InRange((Cluster.Now - start).TotalMilliseconds, 80, 81);
     }
@@ -232,9 +232,9 @@ public sealed class SimulatedClientTests : IDisposable
     {
         var (writer, reader) = (test.Connect("w1"), test.Connect("w2"));
         List<int> results = [];
-        test.Call(reader, counter => counter.ObserveChanges().OfType<FeedItem<int, int, int>.Applied>().Subscribe(item =>
+        test.Call(reader, counter => counter.ObserveFeed().OfType<FeedItem<int>.Applied>().Subscribe(item =>
         {
-            results.Add(item.Result);
+            results.Add((int)item.Result!);
             test.Lines.Add($"{test.Cluster.Now}: {item.Result}");
         }));
         var scheduler = test.Cluster.Invoke(writer, services => services.GetRequiredService<IScheduler>());

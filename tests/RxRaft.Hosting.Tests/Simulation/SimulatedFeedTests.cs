@@ -16,11 +16,11 @@ public sealed class SimulatedFeedTests
     [Fact]
     public void Hosted_service_reads_the_feed_in_virtual_time_and_continues_after_it_was_killed()
     {
-        var table = new List<FeedItem<long, int, long>.Applied>();
+        var table = new List<FeedItem<long>.Applied>();
         var reader = new NodeId(1);
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((node, services) =>
         {
-            services.AddSingleton(table).AddRaft(new ConfigurationBuilder().Build(), new Sum());
+            services.AddSingleton(table).AddRaft(new ConfigurationBuilder().Build()).AddStateMachine(new Sum());
             if (node == reader) services.AddHostedService<Projection>();
         });
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
@@ -32,17 +32,17 @@ public sealed class SimulatedFeedTests
         cluster.Restart(reader);
         Propose(3);
 
-        Assert.Equal([1, 3, 6], table.Select(applied => applied.Result));
+        Assert.Equal([1, 3, 6], table.Select(applied => (long)applied.Result!));
 
         void Propose(int amount)
         {
             cluster.RunFor(TimeSpan.FromSeconds(3));
-            _ = cluster.GetNode<long, int, long>(new(2)).ProposeAsync(amount);
+            _ = cluster.GetPlainNode<long, int, long>(new(2)).ProposeAsync(amount);
             cluster.RunFor(TimeSpan.FromSeconds(3));
         }
     }
 
-    private sealed class Sum : JsonStateMachine<long, int, long>
+    private sealed class Sum : PlainStateMachine<long, int, long>
     {
         public override long InitialState => 0;
 
@@ -50,16 +50,14 @@ public sealed class SimulatedFeedTests
             (state + command, state + command);
     }
 
-    private sealed class Projection(IObservable<RaftNode> nodes, List<FeedItem<long, int, long>.Applied> table, TimeProvider time)
-        : BackgroundService
+    private sealed class Projection(IRaftClient<long> sum, List<FeedItem<long>.Applied> table, TimeProvider time) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            var node = (RaftNode<long, int, long>)await nodes.FirstAsync();
-            await foreach (var item in node.ReadChangesAsync(table.LastOrDefault()?.Position, cancellationToken: stoppingToken))
+            await foreach (var item in sum.ReadFeedAsync(table.LastOrDefault()?.Position, cancellationToken: stoppingToken))
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(100), time, stoppingToken);
-                if (item is FeedItem<long, int, long>.Applied applied) table.Add(applied);
+                if (item is FeedItem<long>.Applied applied) table.Add(applied);
             }
         }
     }

@@ -77,7 +77,7 @@ public sealed class StreamOutageTests : IDisposable
 
     private void Start(IServiceProvider services, Source source)
     {
-        var counter = services.GetRequiredService<IRaftClient<int, int, int>>();
+        var counter = services.GetPlainClient<int, int, int>();
         var amounts = Observable.Interval(TimeSpan.FromSeconds(0.3), services.GetRequiredService<IScheduler>())
             .Take(Count).Select(tick => (int)tick + 1);
         var results = source == Source.Named ? counter.ProposeResumable("amounts", _ => amounts) : counter.ProposeInOrder(amounts);

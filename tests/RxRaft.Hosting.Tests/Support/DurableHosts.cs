@@ -23,11 +23,11 @@ internal sealed class DurableHosts : HostCluster
         Options["Snapshots:TrailingEntries"] = "0";
     }
 
-    public RaftNode<Arr<string>, string, int> this[NodeId id] => this.GetListNode(id);
+    public PlainNode<Arr<string>, string, int> this[NodeId id] => this.GetListNode(id);
 
     /// <summary>Adds the node, with its section of the configuration.</summary>
     public Action<IServiceCollection, IConfiguration> AddNode { get; init; } =
-        (services, section) => services.AddRaft(section, ListStateMachine.Instance);
+        (services, section) => services.AddRaft(section).AddStateMachine(ListStateMachine.Instance);
 
     public async Task<string> Save(Backup backup)
     {

@@ -1,13 +1,19 @@
 using System.Threading.Tasks;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Hosting;
 
 /// <summary>Helpers for hosts whose nodes run the <see cref="ListStateMachine"/>.</summary>
 internal static class ListNodes
 {
+    public static void Register(HostApplicationBuilder builder, IConfiguration section) =>
+        builder.Services.AddRaft(section).AddStateMachine(ListStateMachine.Instance);
+
     /// <summary>Returns a node with its types. Default: S1.</summary>
-    public static RaftNode<Arr<string>, string, int> GetListNode(this HostCluster hosts, NodeId? id = null) =>
-        hosts.GetService<RaftNode<Arr<string>, string, int>>(id);
+    public static PlainNode<Arr<string>, string, int> GetListNode(this HostCluster hosts, NodeId? id = null) =>
+        hosts.GetService<PlainNode<Arr<string>, string, int>>(id);
 
     /// <summary>Waits until a node has applied an entry. Clients may receive the result of their command before that.</summary>
     public static Task WaitForApplied(this HostCluster hosts, NodeId id, ulong index) =>
@@ -20,6 +26,6 @@ internal static class ListNodes
         var node = hosts.GetListNode();
         Assert.Equal(1, await node.ProposeAsync("a").WaitAsync(MaxWait));
         Assert.IsType<RequestOutcome<int>.Applied>(await node.TryProposeAsync("b").WaitAsync(MaxWait));
-        Assert.False(node.Completion.IsCompleted);
+        Assert.False(node.Node.Completion.IsCompleted);
     }
 }

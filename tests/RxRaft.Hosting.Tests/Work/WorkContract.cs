@@ -16,7 +16,7 @@ namespace RxRaft.Hosting.Work;
 public sealed class RunWhileLeaderTests : TaskContract
 {
     protected override Task RunAsync(IServiceProvider services, CancellationToken end) =>
-        services.GetRequiredService<RaftNode>().RunWhileLeaderAsync(
+        services.GetNode().RunWhileLeaderAsync(
             (context, stop) => WorkAsync(services, context.ReportProgress, stop), ProgressTimeout, end);
 }
 
@@ -58,7 +58,7 @@ public sealed class SingletonServiceTests : TaskContract
 public sealed class WhileLeaderTests : WorkContract
 {
     protected override Task RunAsync(IServiceProvider services, CancellationToken end) =>
-        services.GetRequiredService<RaftNode>().WhileLeader(_ => Observe(services)).ForEachAsync(_ => { }, end);
+        services.GetNode().WhileLeader(_ => Observe(services)).ForEachAsync(_ => { }, end);
 }
 
 public sealed class WhileOwnerTests : WorkContract

@@ -95,8 +95,7 @@ public sealed class LocalCluster : HostCluster, IFatalErrorHandler
 
     void IFatalErrorHandler.OnFatalException(object? sender, string? context, Exception? exception) => fatalError.TrySetResult(context);
 
-    internal static IRaftClient<OrleansState, OrleansCommand, Answer<bool>> GetTables(IHost host) =>
-        host.Services.GetRequiredService<IRaftClient<OrleansState, OrleansCommand, Answer<bool>>>();
+    internal static IRaftClient<OrleansState> GetTables(IHost host) => host.Services.GetRequiredService<IRaftClient<OrleansState>>();
 
     private IHost Build(string name, string[]? settings, Action<HostApplicationBuilder> configure)
     {

@@ -1,7 +1,6 @@
 using System.Linq;
 using System.Net;
 using System.Net.Sockets;
-using System.Reactive.Linq;
 using System.Text;
 using System.Threading;
 using System.Threading.Tasks;
@@ -201,7 +200,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime
             Password       = Optional(password),
             OperatorPassword = Optional(operatorPassword),
         };
-        var node = new StoreNode(options, Observable.Never<RaftNode<Store, ChangeBatch, Seq<ChangeResult>>>());
+        var node = new StoreNode(options, null!, null!);
         return new ClientSession(new RespServer(node, null!, null!));
     }
 }

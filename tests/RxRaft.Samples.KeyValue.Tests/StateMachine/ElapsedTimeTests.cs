@@ -30,9 +30,9 @@ public sealed class ElapsedTimeTests
     [Fact]
     public void Lock_keeps_its_time_through_a_snapshot()
     {
-        var snapshot = StateMachine.StateSerializer.SerializeToArray(Acquire(Store.Empty, 5_000, new Lifetime.For(100)));
+        var snapshot = new StoreSerializer().SerializeToArray(Acquire(Store.Empty, 5_000, new Lifetime.For(100)));
 
-        var store = StateMachine.StateSerializer.Deserialize(snapshot);
+        var store = new StoreSerializer().Deserialize(snapshot);
 
         Assert.Equal((true, false), (HasLock(store, 5_100), HasLock(store, 5_101)));
     }
@@ -54,5 +54,5 @@ public sealed class ElapsedTimeTests
     private static bool HasLock(Store store, double elapsed, long date = Today) => Write(store, elapsed, date).Find(Lock).IsSome;
 
     private static Store Write(Store store, double elapsed, long date, Seq<Change> changes = default) =>
-        StateMachine.Apply(store, new(date, changes), new() { ElapsedTime = TimeSpan.FromMilliseconds(elapsed) }).State;
+        StateMachine.Apply(store, new ChangeBatch(date, changes), new() { ElapsedTime = TimeSpan.FromMilliseconds(elapsed) }).State;
 }

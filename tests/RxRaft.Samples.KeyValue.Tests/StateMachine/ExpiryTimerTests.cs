@@ -27,8 +27,8 @@ public sealed class ExpiryTimerTests
         Assert.Equal(0, store.Apply(time: due).Count);
     }
 
-    private static long? GetDueTime(Store store) => new StoreStateMachine().GetNextTimer(store)
-        .Bind(timer => timer.AtElapsedTime).Map(timer => (long)timer.ElapsedTime.TotalMilliseconds).ToNullable();
+    private static long? GetDueTime(Store store) =>
+        (long?)new StoreStateMachine().GetNextTimer(store)?.AtElapsedTime?.ElapsedTime.TotalMilliseconds;
 
     private static Change Set(Lifetime lifetime) =>
         new Change.Set(K, Bytes.FromText("v"), SetCondition.Always, lifetime, ReturnsOldValue: false);

@@ -7,36 +7,37 @@ public sealed class SerializerTests
 {
     private static readonly Key K = Key.FromText("k");
     private static readonly Bytes V = Bytes.FromText("v");
-    private static readonly StoreStateMachine StateMachine = new();
+    private static readonly StoreSerializer Stores = new();
+    private static readonly ChangeBatchSerializer Batches = new();
+    private static readonly ChangeResultsSerializer Results = new();
 
     [Fact]
-    public void Commands_survive_a_round_trip() =>
-        Generators.Batches.Sample(batch => AssertRoundTrip(StateMachine.CommandSerializer, batch), iter: 1000);
+    public void Commands_survive_a_round_trip() => Generators.Batches.Sample(batch => AssertRoundTrip(Batches, batch), iter: 1000);
 
     [Fact]
     public void Results_survive_a_round_trip() => Generators.Results.Array[0, 4].Sample(
-        results => AssertRoundTrip(StateMachine.ResultSerializer, toSeq(results).Strict()), iter: 1000);
+        results => AssertRoundTrip(Results, toSeq(results).Strict()), iter: 1000);
 
     [Fact]
     public void Stores_survive_a_round_trip() => Generators.Stores.Sample(store =>
     {
-        var bytes = StateMachine.StateSerializer.SerializeToArray(store);
-        var copy  = StateMachine.StateSerializer.Deserialize(bytes);
+        var bytes = Stores.SerializeToArray(store);
+        var copy  = Stores.Deserialize(bytes);
 
         Assert.Equal(
             (store.Values, store.SortedKeys, store.Expirations, store.Now), (copy.Values, copy.SortedKeys, copy.Expirations, copy.Now));
-        Assert.Equal(bytes, StateMachine.StateSerializer.SerializeToArray(copy));
+        Assert.Equal(bytes, Stores.SerializeToArray(copy));
     }, iter: 200);
 
     [Fact]
     public void Snapshots_of_stores_pass_the_comparison_by_value() => Generators.Stores.Sample(store =>
     {
-        var copy = StateMachine.StateSerializer.Deserialize(StateMachine.StateSerializer.SerializeToArray(store));
+        var copy = Stores.Deserialize(Stores.SerializeToArray(store));
 
         Assert.Null(ValueDifference.Find(store, copy, "store"));
         Assert.NotNull(ValueDifference.Find(
-            StateMachine.GetComparedValue(store.Put(K, new(V, None))),
-            StateMachine.GetComparedValue(copy.Put(K, new(Bytes.Empty, None))), "store"));
+            new StoreStateMachine().GetComparedValue(store.Put(K, new(V, None))),
+            new StoreStateMachine().GetComparedValue(copy.Put(K, new(Bytes.Empty, None))), "store"));
     }, iter: 100);
 
     [Fact]
@@ -50,7 +51,7 @@ public sealed class SerializerTests
         }
 
         Assert.Equal(
-            StateMachine.StateSerializer.SerializeToArray(ascending), StateMachine.StateSerializer.SerializeToArray(descending));
+            Stores.SerializeToArray(ascending), Stores.SerializeToArray(descending));
     }
 
     [Fact]
@@ -68,7 +69,7 @@ public sealed class SerializerTests
 
         Assert.Equal(
             "01-0A-08-01-01-6B-01-76-05-02-D0-0F-02-01-01-61-01-62-03-01-01-6B-04-01-6B-05-01-6B-01-06-01-6B-01-76-"
-            + "07-01-6B-01-76-01-77-08-01-6B-03-06", BitConverter.ToString(StateMachine.CommandSerializer.SerializeToArray(batch)));
+            + "07-01-6B-01-76-01-77-08-01-6B-03-06", BitConverter.ToString(Batches.SerializeToArray(batch)));
     }
 
     [Fact]
@@ -79,7 +80,7 @@ public sealed class SerializerTests
             new ChangeResult.OldValue(Bytes.FromText("t")), new ChangeResult.Rejected(RejectionReason.Overflow));
 
         Assert.Equal(
-            "01-05-01-02-03-03-04-01-74-05-02", BitConverter.ToString(StateMachine.ResultSerializer.SerializeToArray(results)));
+            "01-05-01-02-03-03-04-01-74-05-02", BitConverter.ToString(Results.SerializeToArray(results)));
     }
 
     [Fact]
@@ -90,28 +91,28 @@ public sealed class SerializerTests
             .Put(Key.FromText("j"), new StoredValue(Bytes.Empty, None));
 
         Assert.Equal(
-            "01-0E-02-01-6B-01-76-01-12-01-6A-00-00", BitConverter.ToString(StateMachine.StateSerializer.SerializeToArray(store)));
+            "01-0E-02-01-6B-01-76-01-12-01-6A-00-00", BitConverter.ToString(Stores.SerializeToArray(store)));
     }
 
     [Fact]
     public void Damaged_bytes_are_either_read_or_rejected_with_a_format_exception() =>
         Gen.Select(Generators.Batches, Gen.Int[0, 60], Gen.Byte, Gen.Int[0, 60]).Sample((batch, position, value, removedBytes) =>
         {
-            var bytes = StateMachine.CommandSerializer.SerializeToArray(batch);
+            var bytes = Batches.SerializeToArray(batch);
             bytes[position % bytes.Length] = value;
 
-            DeserializeOrReject(StateMachine.CommandSerializer, bytes.AsMemory(0, Math.Max(0, bytes.Length - removedBytes)));
-            DeserializeOrReject(StateMachine.ResultSerializer, bytes);
-            DeserializeOrReject(StateMachine.StateSerializer, bytes);
+            DeserializeOrReject(Batches, bytes.AsMemory(0, Math.Max(0, bytes.Length - removedBytes)));
+            DeserializeOrReject(Results, bytes);
+            DeserializeOrReject(Stores, bytes);
         }, iter: 5000);
 
     [Fact]
     public void Missing_and_additional_bytes_are_rejected() => Generators.Batches.Sample(batch =>
     {
-        var bytes = StateMachine.CommandSerializer.SerializeToArray(batch);
+        var bytes = Batches.SerializeToArray(batch);
         for (var length = 0; length < bytes.Length; length++)
-            Assert.Throws<FormatException>(() => StateMachine.CommandSerializer.Deserialize(bytes.AsMemory(0, length)));
-        Assert.Throws<FormatException>(() => StateMachine.CommandSerializer.Deserialize((byte[])[.. bytes, 0]));
+            Assert.Throws<FormatException>(() => Batches.Deserialize(bytes.AsMemory(0, length)));
+        Assert.Throws<FormatException>(() => Batches.Deserialize((byte[])[.. bytes, 0]));
     }, iter: 100);
 
     private static void AssertRoundTrip<T>(ISerializer<T> serializer, T value) =>

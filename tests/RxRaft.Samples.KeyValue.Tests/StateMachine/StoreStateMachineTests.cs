@@ -27,9 +27,9 @@ public sealed class StoreStateMachineTests
     [Fact]
     public void Apply_does_not_modify_the_previous_store() => Gen.Select(Generators.Stores, Generators.Batches).Sample((store, batch) =>
     {
-        var before = StateMachine.StateSerializer.SerializeToArray(store);
+        var before = new StoreSerializer().SerializeToArray(store);
         StateMachine.Apply(store, batch);
-        Assert.Equal(before, StateMachine.StateSerializer.SerializeToArray(store));
+        Assert.Equal(before, new StoreSerializer().SerializeToArray(store));
     }, iter: 200);
 
     [Fact]
@@ -41,8 +41,8 @@ public sealed class StoreStateMachineTests
     [Fact]
     public void Store_keeps_no_reference_to_the_buffer_of_the_log_entry()
     {
-        var entry = StateMachine.CommandSerializer.SerializeToArray(new ChangeBatch(1, Seq1(Set("v", new Lifetime.Forever()))));
-        var (store, _) = StateMachine.Apply(Store.Empty, StateMachine.CommandSerializer.Deserialize(entry));
+        var entry = new ChangeBatchSerializer().SerializeToArray(new ChangeBatch(1, Seq1(Set("v", new Lifetime.Forever()))));
+        var (store, _) = StateMachine.Apply(Store.Empty, new ChangeBatchSerializer().Deserialize(entry));
 
         entry.AsSpan().Clear();
 

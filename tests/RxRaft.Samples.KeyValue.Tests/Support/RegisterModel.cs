@@ -39,5 +39,5 @@ public sealed class RegisterModel : ISequentialModel<Map<string, string>, Regist
         };
     }
 
-    public Option<string> GetPartitionKey(RegisterCommand command) => command.Key;
+    public string GetPartitionKey(RegisterCommand command) => command.Key;
 }

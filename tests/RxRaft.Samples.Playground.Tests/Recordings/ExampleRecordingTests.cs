@@ -17,8 +17,8 @@ public sealed class ExampleRecordingTests
 
     internal static byte[] RecordExample()
     {
-        var (journal, definition) = (new ClusterJournal(), WorkloadDefinitions.KeyValue);
-        using var nodes = new StateMachineCluster<StringMap, KeyValueCommand, Option<string>>(
+        var (journal, definition) = (new ClusterJournal(), Workloads.KeyValue);
+        using var nodes = new StateMachineCluster<StringMap>(
             SimulatedClusterOptions.Create(nodes: 5, seed: 1) with
             {
                 Step = journal.WrapAlgorithm(Raft.Step),
@@ -41,7 +41,7 @@ public sealed class ExampleRecordingTests
         {
             foreach (var key in "abc")
             {
-                _ = nodes[nodes.Leader].ProposeAsync(new KeyValueCommand.Put($"{key}", value));
+                _ = nodes.Cluster.GetClient<StringMap>(nodes.Leader).ProposeAsync(new KeyValueCommand.Put($"{key}", value));
                 nodes.RunForMilliseconds(60);
             }
         }

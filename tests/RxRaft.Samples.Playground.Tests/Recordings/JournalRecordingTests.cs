@@ -12,7 +12,7 @@ public sealed class JournalRecordingTests
         WriteFiles(directory => SampleRecordings.WriteJournals(directory, 16_000, onEvent: Events.Add));
 
     private static readonly RecordingFile[] Rotated =
-        WriteFiles(directory => SampleRecordings.WriteJournals(directory, 5_000, maxBytes: 96 << 10));
+        WriteFiles(directory => SampleRecordings.WriteJournals(directory, 5_000, maxBytes: 128 << 10));
 
     private static SimulationEvent.Stepped[] Steps => [.. Events.OfType<SimulationEvent.Stepped>()];
 

@@ -2,8 +2,7 @@ using System.Collections.Generic;
 using System.Threading.Tasks;
 using static RxRaft.Samples.Playground.Tests.RecordingSupport;
 using KeyValueSwarm = RxRaft.Testing.WorkloadSwarm<
-    LanguageExt.Map<LanguageExt.ClassInstances.OrdStringOrdinal, string, string>,
-    RxRaft.Testing.KeyValueCommand, LanguageExt.Option<string>>;
+    LanguageExt.Map<LanguageExt.ClassInstances.OrdStringOrdinal, string, string>>;
 
 namespace RxRaft.Samples.Playground.Tests;
 
@@ -31,7 +30,7 @@ public sealed class SwarmRecordingTests
     {
         var recording = await OpenAsync(WriteFiles(directory =>
         [
-            (string)new KeyValueSwarm(WorkloadDefinitions.KeyValue) { AlgorithmFactory = () => ForgetTerm, FailureDirectory = directory }
+            (string)new KeyValueSwarm(Workloads.KeyValue) { AlgorithmFactory = () => ForgetTerm, FailureDirectory = directory }
                 .Run(1).FailureFile,
         ]));
 
@@ -58,7 +57,7 @@ public sealed class SwarmRecordingTests
         {
             var (journal, expected) = (new ClusterJournal(), new List<(SimulationEvent.Stepped Step, int Running, int CutLinks)>());
             var afterPauses = new List<int>();
-            var swarm = new KeyValueSwarm(WorkloadDefinitions.KeyValue) { AlgorithmFactory = () => journal.WrapAlgorithm(Raft.Step) };
+            var swarm = new KeyValueSwarm(Workloads.KeyValue) { AlgorithmFactory = () => journal.WrapAlgorithm(Raft.Step) };
             swarm.Run(seed, cluster =>
             {
                 journal.Attach(cluster);

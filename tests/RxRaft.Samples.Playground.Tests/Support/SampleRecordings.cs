@@ -43,15 +43,15 @@ public static class SampleRecordings
     /// <remarks>The title is "Swarm, seed 1", and the text of the first moment shown begins with "Failed. Determinism".</remarks>
     public static string WriteSwarmFailure(string directory)
     {
-        var swarm = new WorkloadSwarm<long, int, long>(new(new Counter(limit: 5), (_, _, _) => 1)) { FailureDirectory = directory };
+        var swarm = new WorkloadSwarm<long>(new(new Counter(limit: 5), (_, _, _) => new Add(1))) { FailureDirectory = directory };
         var result = swarm.Run(FailingSeed);
         return result.FailureFile.IfNone(() => throw new InvalidOperationException($"The swarm wrote no file: {result}"));
     }
 
     private static void Run(SimulatedClusterOptions options, int steps, Action<SimulationEvent>? onEvent)
     {
-        var definition = new WorkloadDefinition<long, int, long>(new Counter(long.MaxValue), (_, _, _) => 1);
-        using var nodes = new StateMachineCluster<long, int, long>(options, definition.StateMachine, new HistoricalScheduler());
+        var definition = new Workload<long>(new Counter(long.MaxValue), (_, _, _) => new Add(1));
+        using var nodes = new StateMachineCluster<long>(options, definition.StateMachine, new HistoricalScheduler());
         var (cluster, count) = (nodes.Cluster, 0);
         cluster.Events.Subscribe(item =>
         {
@@ -59,7 +59,7 @@ public static class SampleRecordings
             onEvent?.Invoke(item);
         });
         nodes.StartAndAwaitLeader();
-        new Workload<long, int, long>(nodes, definition, new SeededRandom(1)).StartClients(3);
+        new WorkloadClients<long>(nodes, definition, new SeededRandom(1)).StartClients(3);
         cluster.TryRunUntil(_ => count >= steps / 2, TimeSpan.FromDays(1));
         var leader = nodes.Leader;
         cluster.PowerOff(leader);
@@ -68,14 +68,23 @@ public static class SampleRecordings
         cluster.TryRunUntil(_ => count >= steps, TimeSpan.FromDays(1));
     }
 
+    [RaftCommand("add")]
+    private sealed record Add(int Amount) : ICommand<long, long>
+    {
+        public (long State, long Result) Apply(long state, ApplyContext context) => (state + Amount, state);
+    }
+
     /// <summary>Adds numbers. From a limit on it is not deterministic: it also adds the number of its calls.</summary>
-    private sealed class Counter(long limit) : JsonStateMachine<long, int, long>
+    private sealed class Counter(long limit) : RaftStateMachine<long>
     {
         private int calls;
 
         public override long InitialState => 0;
 
-        public override (long State, long Result) Apply(long state, int command, ApplyContext context) =>
-            (state + command + (state < limit ? 0 : ++calls), state);
+        public override (long State, TResult Result) Apply<TResult>(long state, ICommand<long, TResult> command, ApplyContext context)
+        {
+            var (next, result) = base.Apply(state, command, context);
+            return (next + (state < limit ? 0 : ++calls), result);
+        }
     }
 }

@@ -235,7 +235,7 @@ public sealed class LinearizabilityCheckerTests
         public (StringMap State, Option<string> Result) Apply(StringMap state, KeyValueCommand command) =>
             KeyValueModel.Instance.Apply(state, command);
 
-        public Option<string> GetPartitionKey(KeyValueCommand command) => command is Get ? None : command.Key;
+        public string? GetPartitionKey(KeyValueCommand command) => command is Get ? null : command.Key;
     }
 
     /// <summary>Each command advances a clock with 12 hours, and returns whether it shows 12.</summary>

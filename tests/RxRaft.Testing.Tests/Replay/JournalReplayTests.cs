@@ -71,8 +71,8 @@ public sealed class JournalReplayTests
             Journal = journals[id],
         }, KeyValueStateMachine.Instance)).ToArray();
         await Task.WhenAll(Enumerable.Range(0, 50).Select(i =>
-            nodes[i % nodes.Length].ProposeAsync(new KeyValueCommand.Put($"k{i}", $"{i}"))));
-        Assert.Equal("49", await nodes[0].ReadAsync(state => state["k49"]));
+            nodes[i % nodes.Length].GetClient<StringMap>().ProposeAsync(new KeyValueCommand.Put($"k{i}", $"{i}"))));
+        Assert.Equal("49", (await nodes[0].GetClient<StringMap>().ReadStateAsync())["k49"]);
         foreach (var node in nodes) await node.DisposeAsync();
 
         journals.Close();

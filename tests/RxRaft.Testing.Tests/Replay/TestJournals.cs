@@ -62,7 +62,7 @@ internal sealed class TestJournals : IDisposable
         store.ExpectWithin(cluster => cluster.Leader is not null, TimeSpan.FromSeconds(5), "new leader");
         store.Cluster.Restart(oldLeader);
         store.RunForMilliseconds(500);
-        store.Cluster.Await(store[store.Leader].Operators.TryAddMember(new NodeId(4)));
+        store.Cluster.Await(store.Cluster[store.Leader].Operators.TryAddMember(new NodeId(4)));
         for (var i = 0; i < 30; i++) store.Cluster.Await(store.Put(store.Cluster.Nodes[i % 3], $"k{i % 7}", $"{i}"));
         for (var i = 0; i < 5; i++) store.Cluster.Await(store.Get(store.Cluster.Nodes[i % 4], "k1"));
         store.RunForMilliseconds(1_000);

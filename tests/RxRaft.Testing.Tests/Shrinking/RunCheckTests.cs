@@ -84,7 +84,7 @@ public sealed class RunCheckTests
     private static (SimulationResult Result, RecordedRun Run) Record(Func<NodeState, Input, Transition> step, ulong seed)
     {
         var recorder = new RunRecorder();
-        var result = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
+        var result = new WorkloadSwarm<StringMap>(Workloads.KeyValue)
         {
             AlgorithmFactory = () => recorder.WrapAlgorithm(step),
         }.Run(seed, cluster => recorder.Attach(cluster));

@@ -18,7 +18,7 @@ public sealed class ScheduleRunnerTests
         for (var seed = 1UL; seed <= 30; seed++)
         {
             var (recorder, recordedEvents) = (new RunRecorder(), new List<string>());
-            var result = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
+            var result = new WorkloadSwarm<StringMap>(Workloads.KeyValue)
             {
                 AlgorithmFactory = () => recorder.WrapAlgorithm(Raft.Step),
             }.Run(seed, cluster =>
@@ -140,23 +140,21 @@ public sealed class ScheduleRunnerTests
             FirstStarts = NodeMap.Of((S1, startS1), (S2, startS2)),
         };
 
-        Assert.Equal(Option<string>.None, FindViolatedProperty(WorkloadDefinitions.KeyValue));
+        Assert.Equal(Option<string>.None, FindViolatedProperty(Workloads.KeyValue));
         // A model with other results shows that the client did receive an answer.
         Assert.Equal(
-            SimulationFailure.Linearizability, FindViolatedProperty(WorkloadDefinitions.KeyValue with { Model = new WrongModel() }));
+            SimulationFailure.Linearizability, FindViolatedProperty(Workloads.KeyValue with { Model = new WrongModel() }));
 
-        Option<string> FindViolatedProperty(WorkloadDefinition<StringMap, KeyValueCommand, Option<string>> definition) =>
+        Option<string> FindViolatedProperty(Workload<StringMap> definition) =>
             new Shrinker(() => Raft.Step) { FinalCheck = RunCheck.ForLinearizability(definition) }.FindViolatedProperty(run);
     }
 
     /// <summary>Expects results that no store returns.</summary>
-    private sealed class WrongModel : ISequentialModel<StringMap, KeyValueCommand, Option<string>>
+    private sealed class WrongModel : IWorkloadModel<StringMap>
     {
         public StringMap InitialState => [];
 
-        public (StringMap State, Option<string> Result) Apply(
-            StringMap state, KeyValueCommand command) =>
-            (state, "something else");
+        public (StringMap State, object? Result) Apply(StringMap state, ICommand<StringMap> command) => (state, Some("something else"));
     }
 
     private static ScheduleResult Replay(RecordedRun run, IEnumerable<ScheduleEvent> events) =>

@@ -162,7 +162,7 @@ public sealed class RestoredClusterTests : IDisposable
             backup = cluster.BackUpStorage(S2);
         }
 
-        Assert.All(cluster.Nodes, node => Assert.Equal("a restored fired cloned restored", GetNode(node).ReadStale().State));
+        Assert.All(cluster.Nodes, node => Assert.Equal("a restored fired cloned restored", GetNode(node).LatestState.State));
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public sealed class RestoredClusterTests : IDisposable
         cluster.Restart(S1);
         cluster.RunFor(Long);
 
-        Assert.Equal("a timer cloned", GetNode(S1).ReadStale().State);
+        Assert.Equal("a timer cloned", GetNode(S1).LatestState.State);
     }
 
     [Fact]
@@ -220,8 +220,8 @@ public sealed class RestoredClusterTests : IDisposable
         cluster.Restart(S1);
         var resets = new List<string>();
 
-        GetNode(S1).ObserveChanges()
-            .Subscribe(item => resets.AddRange(item is FeedItem<string, string, int>.Reset reset ? [reset.State] : []));
+        GetNode(S1).ObserveFeed()
+            .Subscribe(item => resets.AddRange(item is FeedItem<string>.Reset reset ? [reset.State] : []));
         cluster.RunFor(Long);
 
         Assert.Equal(["", "a timer restored"], resets);
@@ -238,7 +238,7 @@ public sealed class RestoredClusterTests : IDisposable
 
         Import("x", "y", "z");
 
-        Assert.Equal("a timer x restored y z", GetNode(S1).ReadStale().State);
+        Assert.Equal("a timer x restored y z", GetNode(S1).LatestState.State);
 
         void Import(params string[] rows) =>
             cluster.Await(GetNode(S1).ProposeResumable("rows", applied => rows[(int)applied..].ToObservable()).ToTask());
@@ -252,7 +252,7 @@ public sealed class RestoredClusterTests : IDisposable
         return new(options with { Origin = origin, NewMembers = joining, Protocol = settings }, new HistoricalScheduler());
     }
 
-    private RaftNode<string, string, int> GetNode(NodeId node) => cluster.GetNode<string, string, int>(node);
+    private PlainNode<string, string, int> GetNode(NodeId node) => cluster.GetPlainNode<string, string, int>(node);
 
     /// <summary>Replaces the cluster by blank nodes, of which one has the backup. None is started.</summary>
     private void Restore(int nodes, NodeId node, bool isClone = false, ulong? minTerm = null)
@@ -273,7 +273,7 @@ public sealed class RestoredClusterTests : IDisposable
         Assert.False(read.IsCompleted);
         Assert.Equal(NodeRole.Leader, cluster[node].Status.Role);
         Assert.True(cluster.GetState(node).LeaseEnd.IsNone);
-        Assert.Equal("a timer restored", GetNode(node).ReadStale().State);
+        Assert.Equal("a timer restored", GetNode(node).LatestState.State);
         Assert.Contains(advice, Assert.Single(cluster[node].Status.Alarms).Message);
     }
 
@@ -286,7 +286,7 @@ public sealed class RestoredClusterTests : IDisposable
     }
 
     /// <summary>Notes all that happens. Its timer is due as soon as the state is restored.</summary>
-    private sealed class Diary(int level = 1) : JsonStateMachine<string, string, int>
+    private sealed class Diary(int level = 1) : PlainStateMachine<string, string, int>
     {
         public const string SetTimer = "timer", Fire = "fired";
 
@@ -303,6 +303,6 @@ public sealed class RestoredClusterTests : IDisposable
         public override string ApplyRestore(string state, bool isClone, ApplyContext context) =>
             $"{state} {(isClone ? "cloned" : "restored")}";
 
-        public override Option<Timer<string>> GetNextTimer(string state) => state == "a timer restored" ? At(TimeSpan.Zero, Fire) : None;
+        public override RaftTimer<string>? GetNextTimer(string state) => state == "a timer restored" ? At(TimeSpan.Zero, Fire) : null;
     }
 }

@@ -47,7 +47,7 @@ public sealed class SimulatedClusterTests
         var (leader, electedAt) = (cluster.AwaitLeader(), cluster.Now);
         Assert.Equal((leader, electedAt), (cluster.AwaitLeader(), cluster.Now));
 
-        cluster.Crash(leader);
+        cluster.PowerOff(leader);
 
         Assert.Throws<LivenessException>(() => cluster.AwaitLeader(TimeSpan.FromSeconds(2)));
     }

@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Tests;
 
 /// <summary>The first version of an account. It throws for a deposit of 0, and has a bug: it accepts negative deposits.</summary>
-internal sealed class OldAccount : JsonStateMachine<OldAccount.State, OldAccount.Command, long>
+internal sealed class OldAccount : PlainStateMachine<OldAccount.State, OldAccount.Command, long>
 {
     public sealed record State(long Balance);
 
@@ -24,7 +24,7 @@ internal sealed class OldAccount : JsonStateMachine<OldAccount.State, OldAccount
 
 /// <summary>The second version: level 2 has a new command, a new member and a corrected rule. The options are typical mistakes.</summary>
 internal sealed class NewAccount(bool declaresReset = true, bool declaresNote = true, bool keepsOldRule = true, int minLevel = 1)
-    : JsonStateMachine<NewAccount.State, NewAccount.Command, long>
+    : PlainStateMachine<NewAccount.State, NewAccount.Command, long>
 {
     public sealed record State(long Balance, string? Note = null);
 
@@ -60,7 +60,7 @@ internal static class Accounts
         ProtocolOptions.Paper with { Snapshots = new() { Entries = 2, TrailingEntries = 0 } };
 
     public static SimulatedCluster Start<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ProtocolOptions? settings = null,
+        PlainStateMachine<TState, TCommand, TResult> stateMachine, ProtocolOptions? settings = null,
         ClusterOrigin origin = ClusterOrigin.Blank, ulong seed = 1) =>
         new SimulatedCluster(
             SimulatedClusterOptions.Create(3, seed).WithStateMachine(stateMachine) with
@@ -72,17 +72,17 @@ internal static class Accounts
 
     extension(SimulatedCluster cluster)
     {
-        public RaftNode<OldAccount.State, OldAccount.Command, long> Old(NodeId node) =>
-            cluster.GetNode<OldAccount.State, OldAccount.Command, long>(node);
+        public PlainNode<OldAccount.State, OldAccount.Command, long> Old(NodeId node) =>
+            cluster.GetPlainNode<OldAccount.State, OldAccount.Command, long>(node);
 
-        public RaftNode<NewAccount.State, NewAccount.Command, long> New(NodeId node) =>
-            cluster.GetNode<NewAccount.State, NewAccount.Command, long>(node);
+        public PlainNode<NewAccount.State, NewAccount.Command, long> New(NodeId node) =>
+            cluster.GetPlainNode<NewAccount.State, NewAccount.Command, long>(node);
 
         public string AwaitRejection<T>(Task<T> request) =>
             Assert.Throws<RaftRequestException>(() => cluster.Await(request)).Rejection!.Reason;
 
         /// <summary>Restarts nodes one by one with a version, and gives each a second.</summary>
-        public void Deploy<TState, TCommand>(IStateMachine<TState, TCommand, long> version, params NodeId[] nodes)
+        public void Deploy<TState, TCommand>(PlainStateMachine<TState, TCommand, long> version, params NodeId[] nodes)
         {
             foreach (var node in nodes)
             {

@@ -6,8 +6,7 @@ namespace RxRaft.Tests;
 
 /// <summary>A simulated cluster with a replicated key-value store, and short methods for its clients.</summary>
 internal sealed class KeyValueCluster(SimulatedClusterOptions options)
-    : StateMachineCluster<StringMap, KeyValueCommand, Option<string>>(
-        options, KeyValueStateMachine.Instance, new TestScheduler())
+    : StateMachineCluster<StringMap>(options, KeyValueStateMachine.Instance, new TestScheduler())
 {
     /// <summary>Creates a cluster, starts all nodes and waits until they follow the same leader.</summary>
     public static KeyValueCluster StartWithLeader(SimulatedClusterOptions options)
@@ -18,10 +17,10 @@ internal sealed class KeyValueCluster(SimulatedClusterOptions options)
     }
 
     public Task<Option<string>> Put(NodeId node, string key, string value, CancellationToken cancellationToken = default) =>
-        this[node].ProposeAsync(new KeyValueCommand.Put(key, value), cancellationToken);
+        this[node].Client.ProposeAsync(new KeyValueCommand.Put(key, value), cancellationToken);
 
     public Task<Option<string>> Append(NodeId node, string key, string value, CancellationToken cancellationToken = default) =>
-        this[node].ProposeAsync(new KeyValueCommand.Append(key, value), cancellationToken);
+        this[node].Client.ProposeAsync(new KeyValueCommand.Append(key, value), cancellationToken);
 
     public Task<Option<string>> Get(NodeId node, string key, CancellationToken cancellationToken = default) =>
         this[node].ReadAsync(state => state.Find(key), cancellationToken);

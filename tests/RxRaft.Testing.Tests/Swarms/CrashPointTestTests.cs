@@ -5,7 +5,7 @@ namespace RxRaft.Tests;
 
 public sealed class CrashPointTestTests
 {
-    private static readonly CrashPointTest<StringMap, KeyValueCommand, Option<string>> ShortTest = CreateTest(Raft.Step);
+    private static readonly CrashPointTest<StringMap> ShortTest = CreateTest(Raft.Step);
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
@@ -69,13 +69,12 @@ public sealed class CrashPointTestTests
     }
 
     /// <summary>A shorter test than the default: 680 ms include an election, snapshots and a new member.</summary>
-    private static CrashPointTest<StringMap, KeyValueCommand, Option<string>> CreateTest(
-        Func<NodeState, Input, Transition> step) => new(WorkloadDefinitions.KeyValue)
-        {
-            ClientCount = 1,
-            Duration = TimeSpan.FromMilliseconds(680),
-            AlgorithmFactory = () => step,
-        };
+    private static CrashPointTest<StringMap> CreateTest(Func<NodeState, Input, Transition> step) => new(Workloads.KeyValue)
+    {
+        ClientCount = 1,
+        Duration = TimeSpan.FromMilliseconds(680),
+        AlgorithmFactory = () => step,
+    };
 
     private static string GetTranscript(CrashPoint point)
     {

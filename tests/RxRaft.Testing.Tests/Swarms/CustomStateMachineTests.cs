@@ -7,19 +7,18 @@ namespace RxRaft.Tests;
 /// <summary>Swarm tests with the state machine of a service instead of the key-value store.</summary>
 public sealed class CustomStateMachineTests
 {
-    private static readonly WorkloadDefinition<long, int, long> SumWorkload =
-        new(new SumStateMachine(), (random, _, _) => random.NextInt(100));
+    private static readonly Workload<long> SumWorkload = new SumStateMachine().CreateWorkload((random, _) => random.NextInt(100));
 
-    private static readonly WorkloadDefinition<ImmutableDictionary<string, int>, int, ImmutableList<int>> RegisterWorkload =
-        new(new Registers(), (_, number, _) => number);
+    private static readonly Workload<ImmutableDictionary<string, int>> RegisterWorkload =
+        new Registers().CreateWorkload((_, number) => number);
 
     [Fact]
     public void Swarm_test_accepts_any_state_machine()
     {
-        var correct = new WorkloadSwarm<long, int, long>(SumWorkload with { FinalCommands = [0] });
+        var correct = new WorkloadSwarm<long>(SumWorkload with { FinalCommands = [new SumStateMachine().Wrap(0)] });
         Assert.All(Enumerable.Range(1, 5), seed => Assert.Null(correct.Run((ulong)seed).Failure));
 
-        var wrong = new WorkloadSwarm<long, int, long>(SumWorkload with { Model = new WrongSumModel() });
+        var wrong = new WorkloadSwarm<long>(SumWorkload with { Model = new WrongSumModel() });
         Assert.Contains(
             Enumerable.Range(1, 5).Select(seed => wrong.Run((ulong)seed).Failure),
             failure => failure?.Property == SimulationFailure.Linearizability);
@@ -28,7 +27,7 @@ public sealed class CustomStateMachineTests
     [Fact]
     public void Tiny_limit_for_commands_does_not_fail_a_workload_with_larger_ones()
     {
-        var test = new WorkloadSwarm<long, int, long>(new(new SumStateMachine(), (_, _, _) => int.MinValue));       // 11 bytes
+        var test = new WorkloadSwarm<long>(new SumStateMachine().CreateWorkload((_, _) => int.MinValue));       // 11 bytes
         var seeds = Enumerable.Range(1, 2_000).Select(seed => (ulong)seed).Where(seed => SwarmPlan.FromSeed(seed).Options is var options
             && options.Configuration.Members.Count == 1 && options.CustomizeProtocol(new(1), options.Protocol).Limits.MaxCommandBytes < 11);
 
@@ -38,12 +37,12 @@ public sealed class CustomStateMachineTests
     [Fact]
     public void Failure_with_any_state_machine_can_be_shrunk()
     {
-        var test = new WorkloadSwarm<long, int, long>(SumWorkload) { AlgorithmFactory = () => Defects.ReplyBeforePersisting };
+        var test = new WorkloadSwarm<long>(SumWorkload) { AlgorithmFactory = () => Defects.ReplyBeforePersisting };
 
         var shrunk = test.Shrink(1).Single();
         Assert.Equal("Durable before sent", shrunk.Failure.Property);
         Assert.True(shrunk.Schedule.Events.Count <= 11, string.Join('\n', shrunk.Transcript));
-        Assert.True(new WorkloadSwarm<long, int, long>(SumWorkload).Shrink(1).IsNone);
+        Assert.True(new WorkloadSwarm<long>(SumWorkload).Shrink(1).IsNone);
     }
 
     [Fact]
@@ -70,22 +69,22 @@ public sealed class CustomStateMachineTests
     [InlineData(true)]
     public void Cache_that_the_state_machine_does_not_compare_needs_no_comparer(bool hasModel)
     {
-        var workload = new WorkloadDefinition<CachedSum, int, long>(new CachingStateMachine(), (_, number, _) => number);
+        var workload = new CachingStateMachine().CreateWorkload((_, number) => number);
         if (hasModel) workload = workload with { Model = new CachingStateMachine() };
 
-        Assert.Null(new WorkloadSwarm<CachedSum, int, long>(workload).Run(1).Failure);
+        Assert.Null(new WorkloadSwarm<CachedSum>(workload).Run(1).Failure);
         Assert.False(workload.NodeStateComparer.Equals(new(Sum: 1, Cache: 0), new(Sum: 2, Cache: 0)));
     }
 
     [Fact]
     public void Comparer_of_references_is_reported_with_the_type_of_the_state()
     {
-        var workload = new WorkloadDefinition<List<int>, int, int>(new ListStateMachine(), (_, number, _) => number)
+        var workload = new ListStateMachine().CreateWorkload((_, number) => number) with
         {
             StateComparer = EqualityComparer<List<int>>.Default,
         };
 
-        var failure = new WorkloadSwarm<List<int>, int, int>(workload).Run(1).Failure!;
+        var failure = new WorkloadSwarm<List<int>>(workload).Run(1).Failure!;
 
         Assert.Contains("has the same bytes as another node's, but is not equal to it", failure.Detail, StringComparison.Ordinal);
         Assert.Contains(typeof(List<int>).ToString(), failure.Detail, StringComparison.Ordinal);
@@ -95,19 +94,20 @@ public sealed class CustomStateMachineTests
     public void Recorder_requires_that_the_cluster_uses_its_wrapped_algorithm()
     {
         var recorder = new RunRecorder();
-        new WorkloadSwarm<long, int, long>(SumWorkload).Run(1, cluster => recorder.Attach(cluster));
+        new WorkloadSwarm<long>(SumWorkload).Run(1, cluster => recorder.Attach(cluster));
 
         var exception = Assert.Throws<InvalidOperationException>(() => recorder.RecordedRun);
         Assert.Contains("WrapAlgorithm", exception.Message, StringComparison.Ordinal);
         Assert.Throws<InvalidOperationException>(() => new RunRecorder().RecordedRun);
     }
 
-    private static Option<SimulationFailure> RunRegisters(
-        WorkloadDefinition<ImmutableDictionary<string, int>, int, ImmutableList<int>> workload, ulong seed) =>
-        new WorkloadSwarm<ImmutableDictionary<string, int>, int, ImmutableList<int>>(workload).Run(seed).Failure;
+    private static Option<SimulationFailure> RunRegisters(Workload<ImmutableDictionary<string, int>> workload, ulong seed) =>
+        new WorkloadSwarm<ImmutableDictionary<string, int>>(workload).Run(seed).Failure;
+
+    private static int GetValue<TState>(ICommand<TState> command) => ((Plain<int>)command).Value;
 
     /// <summary>Keeps the last even and the last odd command, and returns the old value and the new one.</summary>
-    private sealed class Registers : JsonStateMachine<ImmutableDictionary<string, int>, int, ImmutableList<int>>
+    private sealed class Registers : PlainStateMachine<ImmutableDictionary<string, int>, int, ImmutableList<int>>
     {
         public override ImmutableDictionary<string, int> InitialState => ImmutableDictionary<string, int>.Empty;
 
@@ -120,19 +120,19 @@ public sealed class CustomStateMachineTests
     }
 
     /// <summary>Expects the new value before the old one.</summary>
-    private sealed class ReversedModel : ISequentialModel<ImmutableDictionary<string, int>, int, ImmutableList<int>>
+    private sealed class ReversedModel : IWorkloadModel<ImmutableDictionary<string, int>>
     {
         public ImmutableDictionary<string, int> InitialState => RegisterWorkload.StateMachine.InitialState;
 
-        public (ImmutableDictionary<string, int> State, ImmutableList<int> Result) Apply(
-            ImmutableDictionary<string, int> state, int command)
+        public (ImmutableDictionary<string, int> State, object? Result) Apply(
+            ImmutableDictionary<string, int> state, ICommand<ImmutableDictionary<string, int>> command)
         {
-            var (next, result) = RegisterWorkload.StateMachine.Apply(state, command, default);
+            var (next, result) = new Registers().Apply(state, GetValue(command), default);
             return (next, result.Reverse());
         }
     }
 
-    private sealed class SumStateMachine : JsonStateMachine<long, int, long>
+    private sealed class SumStateMachine : PlainStateMachine<long, int, long>
     {
         public override long InitialState => 0;
 
@@ -143,7 +143,7 @@ public sealed class CustomStateMachineTests
     private sealed record CachedSum(long Sum, int Cache);
 
     /// <summary>Its cache differs between the nodes.</summary>
-    private sealed class CachingStateMachine : JsonStateMachine<CachedSum, int, long>, ISequentialModel<CachedSum, int, long>
+    private sealed class CachingStateMachine : PlainStateMachine<CachedSum, int, long>, IWorkloadModel<CachedSum>
     {
         private int calls;
 
@@ -154,19 +154,20 @@ public sealed class CustomStateMachineTests
         public override (CachedSum State, long Result) Apply(CachedSum state, int command, ApplyContext context) =>
             (new(state.Sum + command, ++calls), state.Sum + command);
 
-        public (CachedSum State, long Result) Apply(CachedSum state, int command) => (new(state.Sum + command, 0), state.Sum + command);
+        public (CachedSum State, object? Result) Apply(CachedSum state, ICommand<CachedSum> command) =>
+            (new(state.Sum + GetValue(command), 0), state.Sum + GetValue(command));
     }
 
     /// <summary>Expects that each command replaces the sum.</summary>
-    private sealed class WrongSumModel : ISequentialModel<long, int, long>
+    private sealed class WrongSumModel : IWorkloadModel<long>
     {
         public long InitialState => 0;
 
-        public (long State, long Result) Apply(long state, int command) => (command, command);
+        public (long State, object? Result) Apply(long state, ICommand<long> command) => (GetValue(command), (long)GetValue(command));
     }
 
     /// <summary>Its states are lists, which .NET compares by reference.</summary>
-    private sealed class ListStateMachine : JsonStateMachine<List<int>, int, int>
+    private sealed class ListStateMachine : PlainStateMachine<List<int>, int, int>
     {
         public override List<int> InitialState => [];
 

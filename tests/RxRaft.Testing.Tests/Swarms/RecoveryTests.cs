@@ -10,11 +10,11 @@ public sealed class RecoveryTests
     [Trait(Category.Name, Category.Slow)]
     public void Cluster_has_recovered_only_when_all_nodes_run_and_agree(bool hasCrashedNode)
     {
-        using var store = new StateMachineCluster<StringMap, KeyValueCommand, Option<string>>(
+        using var store = new StateMachineCluster<StringMap>(
             SimulatedClusterOptions.Create(3, 1), KeyValueStateMachine.Instance, new HistoricalScheduler());
         store.Cluster.Start();
-        var workload = new Workload<StringMap, KeyValueCommand, Option<string>>(
-            store, WorkloadDefinitions.KeyValue, new SeededRandom(1)).StartClients(2);
+        var workload = new WorkloadClients<StringMap>(
+            store, Workloads.KeyValue, new SeededRandom(1)).StartClients(2);
         store.Cluster.RunFor(TimeSpan.FromSeconds(1));
         if (hasCrashedNode) store.Cluster.Leader.IfSome(store.Cluster.PowerOff);
 

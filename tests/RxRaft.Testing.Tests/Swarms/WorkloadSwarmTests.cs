@@ -9,13 +9,13 @@ public sealed class WorkloadSwarmTests
     public void Unexpected_exception_of_a_client_is_a_failure()
     {
         var queryCount = 0;
-        var definition = WorkloadDefinitions.KeyValue with
+        var definition = Workloads.KeyValue with
         {
             QueryFor = command => command is KeyValueCommand.Get && queryCount++ == 0
                 ? throw new InvalidOperationException("a client failed")
-                : WorkloadDefinitions.KeyValue.QueryFor(command),
+                : Workloads.KeyValue.QueryFor(command),
         };
-        var failure = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(definition).Run(1).Failure!;
+        var failure = new WorkloadSwarm<StringMap>(definition).Run(1).Failure!;
 
         Assert.Contains("a client failed", failure.Detail, StringComparison.Ordinal);
     }
@@ -46,9 +46,9 @@ public sealed class WorkloadSwarmTests
             && !plan.Kinds.Has(Faults.StalledApply)         // they compute no digests
             && plan.Options.Protocol.Snapshots.Entries < 25 == takesSnapshots
             && plan.Options.Protocol.StateCheckInterval.TotalSeconds < 3 != takesSnapshots).First();
-        var definition = WorkloadDefinitions.KeyValue with { StateMachine = new NeverEqualStateMachine(), CheckDeterminism = false };
+        var definition = Workloads.KeyValue with { StateMachine = new NeverEqualStateMachine(), CheckDeterminism = false };
 
-        var failure = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(definition).Run(seed).Failure!;
+        var failure = new WorkloadSwarm<StringMap>(definition).Run(seed).Failure!;
 
         Assert.Equal(SimulationFailure.StateIntegrity, failure.Property);
         Assert.Contains(alarm, failure.Detail, StringComparison.Ordinal);
@@ -58,22 +58,10 @@ public sealed class WorkloadSwarmTests
         Enumerable.Range(1, 200).Select(seed => (ulong)seed).Where(seed => condition(SwarmPlan.FromSeed(seed)));
 
     /// <summary>A correct store whose comparison always finds a difference, except in the initial state.</summary>
-    private sealed class NeverEqualStateMachine : IStateMachine<StringMap, KeyValueCommand, Option<string>>
+    private sealed class NeverEqualStateMachine() : StateMachineWrapper<StringMap>(KeyValueStateMachine.Instance)
     {
         private int comparisons;
 
-        public StringMap InitialState => [];
-
-        public ISerializer<StringMap> StateSerializer => KeyValueStateMachine.Instance.StateSerializer;
-
-        public ISerializer<KeyValueCommand> CommandSerializer => KeyValueStateMachine.Instance.CommandSerializer;
-
-        public ISerializer<Option<string>> ResultSerializer => KeyValueStateMachine.Instance.ResultSerializer;
-
-        public (StringMap State, Option<string> Result) Apply(
-            StringMap state, KeyValueCommand command, ApplyContext context) =>
-            KeyValueStateMachine.Instance.Apply(state, command, context);
-
-        public object GetComparedValue(StringMap state) => state.IsEmpty ? 0 : ++comparisons;
+        public override object GetComparedValue(StringMap state) => state.IsEmpty ? 0 : ++comparisons;
     }
 }

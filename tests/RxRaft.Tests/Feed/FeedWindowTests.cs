@@ -50,7 +50,7 @@ public sealed class FeedWindowTests
                 var page = window.Read(GetPosition(Math.Max(8, window.Latest.Entry.Index.Value) - 8));
                 for (var i = 0; i < page.Commands.Count; i++)
                 {
-                    var (index, bytes, result) = page.Commands[i];
+                    var (index, bytes, result, _) = page.Commands[i];
                     Assert.True(result == index.Value && !bytes.Span.ContainsAnyExcept((byte)result), $"{index} is torn");
                 }
             }

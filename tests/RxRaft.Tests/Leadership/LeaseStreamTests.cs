@@ -71,11 +71,11 @@ public sealed class LeaseStreamTests
     public void Isolated_leader_and_its_successor_never_name_themselves_at_the_same_time()
     {
         var cluster = ListNodes.StartWithLeader();
-        var counts = Record(cluster.RunningNodes.Select(node => node.Leadership.Select(leadership => leadership.Leader == node.Id))
+        var counts = Record(cluster.RunningNodes.Select(node => node.Node.Leadership.Select(known => known.Leader == node.Id))
             .CombineLatest(claims => claims.Count(isLeader => isLeader)).DistinctUntilChanged().SkipWhile(count => count == 0));
         cluster.Advance(0.1);
 
-        cluster.RefuseConnections(cluster.LeaderNode);      // the others elect a leader at once
+        cluster.RefuseConnections(cluster.LeaderNode.Node);      // the others elect a leader at once
         cluster.Advance(1);
 
         Assert.Equal([1, 0, 1], GetValues(counts));
@@ -91,14 +91,14 @@ public sealed class LeaseStreamTests
         cluster.Advance(0.1);
         IObservable<string>[] streams =
         [
-            node.Lease.Select(lease => $"{lease}"),
-            node.Leadership.Select(leadership => $"{leadership.Leader}"),
-            node.Role.Select(role => $"{role}"),
-            node.StatusChanges.Select(status => $"{status.Role} {status.Leader} {status.MatchIndexes.Count}"),
-            node.Membership.Select(configuration => $"{configuration.Members.Count}"),
-            node.Alarms.Select(alarms => $"{alarms.Count}"),
-            node.LocalStates.Select(applied => $"{applied.State.Count}"),
-            node.WhileLeader(_ => Observable.Never<string>()).StartWith("work"),
+            node.Node.Lease.Select(lease => $"{lease}"),
+            node.Node.Leadership.Select(leadership => $"{leadership.Leader}"),
+            node.Node.Role.Select(role => $"{role}"),
+            node.Node.StatusChanges.Select(status => $"{status.Role} {status.Leader} {status.MatchIndexes.Count}"),
+            node.Node.Membership.Select(configuration => $"{configuration.Members.Count}"),
+            node.Node.Alarms.Select(alarms => $"{alarms.Count}"),
+            node.Node.Machines.Get<Arr<string>>().LocalStates.Select(applied => $"{applied.State.Count}"),
+            node.Node.WhileLeader(_ => Observable.Never<string>()).StartWith("work"),
         ];
         var early = streams.Select(Record).ToList();
 
@@ -110,7 +110,7 @@ public sealed class LeaseStreamTests
         }
         else await node.DisposeAsync();
 
-        var reason = node.Completion.Exception?.InnerException;
+        var reason = node.Node.Completion.Exception?.InnerException;
         Assert.Equal(halts, reason is not null);
         Assert.Equal((NodeRole.Follower, null), (node.Status.Role, node.Status.Leader));
         Assert.All([early, [.. streams.Select(Record)]], (List<List<Notification<string>>> recorded) =>

@@ -21,7 +21,7 @@ public sealed class BlockingObserverTests : IDisposable
     {
         await using var node = await StartLeader();
         var applied = WaitAndPropose(node.States.FirstAsync(state => state > 0));
-        var status = WaitAndPropose(node.StatusChanges.Skip(1).FirstAsync());
+        var status = WaitAndPropose(node.Node.StatusChanges.Skip(1).FirstAsync());
 
         await node.ProposeAsync(1).WaitAsync(MaxWait);
 
@@ -60,8 +60,8 @@ public sealed class BlockingObserverTests : IDisposable
     public async Task Halt_fails_the_streams_even_if_the_node_is_disposed_meanwhile()
     {
         await using var node = await StartLeader();
-        var role = node.Role.LastAsync().ToTask();
-        using var disposal = node.Runtime.Clients.Closed.Register(node.StopImmediately);        // in the middle of the halt
+        var role = node.Node.Role.LastAsync().ToTask();
+        using var disposal = node.Node.Runtime.Clients.Closed.Register(node.Node.StopImmediately);        // in the middle of the halt
 
         _ = node.ProposeAsync(Sum.Halt);
 
@@ -85,7 +85,7 @@ public sealed class BlockingObserverTests : IDisposable
     }
 
     [Theory]
-    [InlineData(nameof(RaftNode<,,>.States))]
+    [InlineData(nameof(PlainNode<,,>.States))]
     [InlineData(nameof(NodeInspection.ObserveTransitions))]
     public async Task Slow_observer_returns_from_Subscribe_while_the_load_continues(string name)
     {
@@ -96,7 +96,7 @@ public sealed class BlockingObserverTests : IDisposable
             while (!stop.IsCancellationRequested) await node.ProposeAsync(1);
         });
         await node.States.FirstAsync(state => state > 10).Timeout(MaxWait).ToTask();
-        var stream = name == nameof(node.States) ? node.States.Select(_ => 0) : node.ObserveTransitions().Select(_ => 0);
+        var stream = name == nameof(node.States) ? node.States.Select(_ => 0) : node.Node.ObserveTransitions().Select(_ => 0);
 
         try
         {
@@ -114,9 +114,10 @@ public sealed class BlockingObserverTests : IDisposable
     public async Task Loss_of_the_lease_waits_neither_for_other_observers_nor_for_the_thread_pool()
     {
         await using var node = await StartLeader();
-        for (var n = 0; n < 8; n++) node.Lease.Skip(1).Subscribe(_ => work.Run());
-        var lease = node.Lease.FirstAsync(term => term is null).Select(_ => Thread.CurrentThread.IsThreadPoolThread).ToTask();
-        var leader = node.Leadership.FirstAsync(now => now.Leader is null).Select(_ => Thread.CurrentThread.IsThreadPoolThread).ToTask();
+        for (var n = 0; n < 8; n++) node.Node.Lease.Skip(1).Subscribe(_ => work.Run());
+        var lease = node.Node.Lease.FirstAsync(term => term is null).Select(_ => Thread.CurrentThread.IsThreadPoolThread).ToTask();
+        var leader = node.Node.Leadership.FirstAsync(now => now.Leader is null)
+            .Select(_ => Thread.CurrentThread.IsThreadPoolThread).ToTask();
 
         await node.DisposeAsync();
 
@@ -130,7 +131,7 @@ public sealed class BlockingObserverTests : IDisposable
         await using var node = await StartLeader();
         using var values = new ReplaySubject<string>();
         var forwarded = new ConcurrentQueue<string>();
-        var ended = node.WhileLeader(_ => new Unstoppable(values, work)).Do(forwarded.Enqueue).ToTask();
+        var ended = node.Node.WhileLeader(_ => new Unstoppable(values, work)).Do(forwarded.Enqueue).ToTask();
         values.OnNext("as leader");
         Assert.True(SpinWait.SpinUntil(() => !forwarded.IsEmpty, MaxWait));
 
@@ -149,7 +150,7 @@ public sealed class BlockingObserverTests : IDisposable
     {
         var node = await StartLeader();
         using var isAwaited = new ManualResetEventSlim();
-        var first = node.WhileLeader(run => Observable.Return(run.FencingToken).Do(_ => isAwaited.Wait())).FirstAsync().ToTask();
+        var first = node.Node.WhileLeader(run => Observable.Return(run.FencingToken).Do(_ => isAwaited.Wait())).FirstAsync().ToTask();
         var isDisposed = first.ContinueWith(
             _ => node.DisposeAsync().AsTask().Wait(MaxWait), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);
@@ -164,7 +165,7 @@ public sealed class BlockingObserverTests : IDisposable
     {
         var (node, isDisposed) = (await StartLeader(), false);
         using var values = new Subject<int>();
-        using var subscription = node.WhileLeader(_ => values).Subscribe(_ => isDisposed = node.DisposeAsync().AsTask().Wait(MaxWait));
+        using var subscription = node.Node.WhileLeader(_ => values).Subscribe(_ => isDisposed = node.DisposeAsync().AsTask().Wait(MaxWait));
         Assert.True(SpinWait.SpinUntil(() => values.HasObservers, MaxWait));
 
         await Task.Run(() => values.OnNext(1));
@@ -184,7 +185,7 @@ public sealed class BlockingObserverTests : IDisposable
         {
             var isDisposed = false;
             using var values = new Subject<int>();
-            using var subscription = node.WhileLeader(_ => values).Subscribe(_ =>
+            using var subscription = node.Node.WhileLeader(_ => values).Subscribe(_ =>
                 isDisposed = bothAreCalled.SignalAndWait(MaxWait) && Task.Run(() => node.DisposeAsync().AsTask()).Wait(MaxWait));
             Assert.True(SpinWait.SpinUntil(() => values.HasObservers, MaxWait));
             values.OnNext(1);
@@ -197,7 +198,7 @@ public sealed class BlockingObserverTests : IDisposable
     {
         var node = await StartLeader();
         using var values = new Subject<int>();
-        using var subscription = node.WhileLeader(_ => values).Subscribe(_ => work.Run());
+        using var subscription = node.Node.WhileLeader(_ => values).Subscribe(_ => work.Run());
         Assert.True(SpinWait.SpinUntil(() => values.HasObservers, MaxWait));
         _ = Task.Run(() => values.OnNext(1));
         await Task.Run(work.WaitUntilStarted);
@@ -217,12 +218,12 @@ public sealed class BlockingObserverTests : IDisposable
         await using var node = await StartLeader();
         _ = Task.Run(() =>
         {
-            node.ObserveTransitions().Skip(1).Subscribe(_ => work.Run());
+            node.Node.ObserveTransitions().Skip(1).Subscribe(_ => work.Run());
             return node.TryProposeAsync(1);
         });
 
         var isNamed = SpinWait.SpinUntil(
-            () => node.DescribeDelay() == "an observer of ObserveTransitions() blocks the steps of S1", MaxWait);
+            () => node.Node.DescribeDelay() == "an observer of ObserveTransitions() blocks the steps of S1", MaxWait);
 
         work.Release();
         Assert.True(isNamed);
@@ -244,10 +245,10 @@ public sealed class BlockingObserverTests : IDisposable
     }
 
     /// <summary>Starts the only node of a cluster. Its lease is so long that a busy machine does not end it.</summary>
-    private static async Task<RaftNode<int, int, int>> StartLeader()
+    private static async Task<PlainNode<int, int, int>> StartLeader()
     {
         var (id, configuration) = (new NodeId(1), ClusterConfiguration.Of(1));
-        var node = RaftNode.Start(new()
+        var node = new PlainNode<int, int, int>(RaftNode.Start(new()
         {
             Id = id,
             InitialConfiguration = configuration,
@@ -255,9 +256,9 @@ public sealed class BlockingObserverTests : IDisposable
             Storage = new InMemoryStorage(),
             Protocol = ProtocolOptions.Paper with { MinElectionTimeout = MaxWait, MaxElectionTimeout = 2 * MaxWait },
             RequestTimeout = MaxWait,
-        }, new Sum());
+        }, new Sum()));
         await node.ReadAsync(sum => sum).WaitAsync(MaxWait);
-        await node.Lease.FirstAsync(lease => lease is not null).Timeout(MaxWait).ToTask();
+        await node.Node.Lease.FirstAsync(lease => lease is not null).Timeout(MaxWait).ToTask();
         return node;
     }
 
@@ -271,7 +272,7 @@ public sealed class BlockingObserverTests : IDisposable
         }
     }
 
-    private sealed class Sum : JsonStateMachine<int, int, int>
+    private sealed class Sum : PlainStateMachine<int, int, int>
     {
         public const int Halt = -1;
 

@@ -20,9 +20,9 @@ public sealed class BacklogTests : IDisposable
     private SimulatedCluster cluster = null!;
     private ulong maxBacklog;
 
-    private RaftNode<int, int, int> Leader => GetNode(cluster.Leader!.Value);
+    private PlainNode<int, int, int> Leader => GetNode(cluster.Leader!.Value);
 
-    private RaftNode<int, int, int> Follower => GetNode(cluster.RunningNodes.First(node => node != Leader.Id));
+    private PlainNode<int, int, int> Follower => GetNode(cluster.RunningNodes.First(node => node != Leader.Id));
 
     public void Dispose() => cluster.Dispose();
 
@@ -49,7 +49,7 @@ public sealed class BacklogTests : IDisposable
 
         cluster.RunFor(7 * Second);
 
-        Assert.InRange(Leader.State.Log.LastIndex.Value - Leader.State.LastApplied.Value, 0UL, 8UL);
+        Assert.InRange(Leader.Node.State.Log.LastIndex.Value - Leader.Node.State.LastApplied.Value, 0UL, 8UL);
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class BacklogTests : IDisposable
         cancellation.Cancel();
         cluster.RunFor(5 * Second);
 
-        Assert.Equal(ApplyCapacity.InitialCommands, Leader.ReadStale().State);
+        Assert.Equal(ApplyCapacity.InitialCommands, Leader.LatestState.State);
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public sealed class BacklogTests : IDisposable
         Assert.IsType<RequestOutcome<int>.NotLeader>(Await(outcomes, 3 * Second)[^1]);
     }
 
-    private static Task<int[]> Propose(RaftNode<int, int, int> node, int count, CancellationToken cancellationToken = default)
+    private static Task<int[]> Propose(PlainNode<int, int, int> node, int count, CancellationToken cancellationToken = default)
     {
         List<Task<int>> results = [.. Enumerable.Range(0, count).Select(_ => node.ProposeAsync(1, cancellationToken))];
         return Task.WhenAll(results);
@@ -159,7 +159,7 @@ public sealed class BacklogTests : IDisposable
         cluster.RunFor(10 * Second);
     }
 
-    private RaftNode<int, int, int> GetNode(NodeId id) => cluster.GetNode<int, int, int>(id);
+    private PlainNode<int, int, int> GetNode(NodeId id) => cluster.GetPlainNode<int, int, int>(id);
 
     private void SlowDown(TimeSpan timePerCommand)
     {
@@ -179,7 +179,7 @@ public sealed class BacklogTests : IDisposable
         return condition();
     }, limit);
 
-    private sealed class Counter : JsonStateMachine<int, int, int>
+    private sealed class Counter : PlainStateMachine<int, int, int>
     {
         public override int InitialState => 0;
 

@@ -61,7 +61,7 @@ public sealed class CommandProposerTests
         cluster.Advance(1);
         Assert.False(result.IsCompleted);
 
-        Assert.Equal(new RequestOutcome.Done(), cluster.Await(cluster.LeaderNode.Operators.TryTransferLeadership(follower.Id)));
+        Assert.Equal(new RequestOutcome.Done(), cluster.Await(cluster.LeaderNode.Node.Operators.TryTransferLeadership(follower.Id)));
         Assert.Equal(1, cluster.Await(result));
     }
 
@@ -80,11 +80,11 @@ public sealed class CommandProposerTests
         var cluster = ListNodes.StartWithLeader();
         var (oldLeader, clientNode) = (cluster.LeaderNode, cluster.FollowerNode);
         cluster.Await(clientNode.ProposeAsync("before"));
-        cluster.Isolate(oldLeader);
+        cluster.Isolate(oldLeader.Node);
 
         var result = clientNode.ProposeAsync("a");
         cluster.RunUntil(() => cluster.Cluster.Leader.Exists(leader => leader != oldLeader.Id), "another leader");
-        cluster.Reconnect(oldLeader);
+        cluster.Reconnect(oldLeader.Node);
 
         Assert.Equal(2, cluster.Await(result));
         cluster.RunUntil(() => cluster.FollowerNodes.All(node => node.AppliedCommands.Length == 2), "agreement");
@@ -98,14 +98,14 @@ public sealed class CommandProposerTests
         var clientNode = cluster.FollowerNode;
         cluster.Await(clientNode.ProposeAsync("before"));
         var result = clientNode.ProposeAsync("a");
-        var lastIndex = cluster.LeaderNode.State.Log.LastIndex;
-        while (cluster.LeaderNode.State.Log.LastIndex == lastIndex) cluster.Scheduler.AdvanceBy(1);
-        cluster.Isolate(clientNode);             // the leader has the command, but its answer is lost
+        var lastIndex = cluster.LeaderNode.Node.State.Log.LastIndex;
+        while (cluster.LeaderNode.Node.State.Log.LastIndex == lastIndex) cluster.Scheduler.AdvanceBy(1);
+        cluster.Isolate(clientNode.Node);             // the leader has the command, but its answer is lost
         cluster.Advance(1);
         Assert.Equal(2, cluster.LeaderNode.AppliedCommands.Length);
         Assert.False(result.IsCompleted);
 
-        cluster.Reconnect(clientNode);
+        cluster.Reconnect(clientNode.Node);
 
         Assert.Equal(2, cluster.Await(result));
         cluster.Advance(1);
@@ -169,11 +169,12 @@ public sealed class CommandProposerTests
             Storage = new InMemoryStorage(),
             Protocol = ProtocolOptions.Paper,
         }, new SumStateMachine())).Strict();
+        var first = new PlainNode<int, int, int>(nodes[0]);
         var count = 4 * Limits.Default.MaxPendingProposals;
 
         try
         {
-            var results = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => nodes[0].ProposeAsync(1)))
+            var results = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => first.ProposeAsync(1)))
                 .WaitAsync(TimeSpan.FromSeconds(60));
 
             Assert.Equal(Enumerable.Range(1, count), results.Order());
@@ -190,10 +191,11 @@ public sealed class CommandProposerTests
         var cluster = ListNodes.StartWithLeader();
 
         Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.LeaderNode.ProposeAsync(null!); });
-        Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.LeaderNode.TryProposeAsync(null!); });
-        Assert.Throws<ArgumentNullException>("read", () => { _ = cluster.LeaderNode.ReadAsync<int>(read: null!); });
-        Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.LeaderNode.ChangeMembershipAsync(null!); });
-        Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.LeaderNode.RunWhileLeaderAsync(null!); });
+        Assert.Throws<ArgumentNullException>(
+            "command", () => { _ = cluster.LeaderNode.Client.ProposeAsync((ICommand<Arr<string>>)null!); });
+        Assert.Throws<ArgumentNullException>("view", () => { _ = cluster.LeaderNode.ReadAsync<int>(view: null!); });
+        Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.LeaderNode.Node.ChangeMembershipAsync(null!); });
+        Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.LeaderNode.Node.RunWhileLeaderAsync(null!); });
     }
 
     [Fact]
@@ -231,11 +233,11 @@ public sealed class CommandProposerTests
         var cluster = ListNodes.StartWithLeader(settings => settings with { Limits = new() { MaxSessions = 1 } });
         var (clientNode, otherFollower) = (cluster.FollowerNodes[0], cluster.FollowerNodes[1]);
         cluster.Await(clientNode.ProposeAsync("a"));
-        cluster.Isolate(clientNode);
+        cluster.Isolate(clientNode.Node);
         var result = clientNode.ProposeAsync("b");
         cluster.Advance(1);                                    // the first attempts get no answer
         cluster.Await(otherFollower.ProposeAsync("c"));
-        cluster.Reconnect(clientNode);
+        cluster.Reconnect(clientNode.Node);
 
         var failure = cluster.AwaitFailure<RaftRequestException>(result);
 
@@ -250,7 +252,7 @@ public sealed class CommandProposerTests
         var clientNode = cluster.FollowerNode;
         cluster.Await(clientNode.ProposeAsync("a"));
         var result = clientNode.ProposeAsync("12345");
-        cluster.Isolate(clientNode);
+        cluster.Isolate(clientNode.Node);
         cluster.Advance(1);                                    // the first attempts get no answer
         cluster.ConfigureNode = node => node with { Protocol = node.Protocol with { Limits = new() { MaxCommandBytes = 4 } } };
         foreach (var other in cluster.RunningNodes.Where(node => node != clientNode))
@@ -260,7 +262,7 @@ public sealed class CommandProposerTests
             cluster.Start(other.Id);
         }
 
-        cluster.Reconnect(clientNode);
+        cluster.Reconnect(clientNode.Node);
 
         Assert.Equal(RequestFailure.Unknown, cluster.AwaitFailure<RaftRequestException>(result).Failure);
     }
@@ -303,8 +305,8 @@ public sealed class CommandProposerTests
         Task[] requests =
         [
             cluster.LeaderNode.ProposeAsync("b", cancelled), cluster.LeaderNode.TryProposeAsync("c", cancelled),
-            cluster.LeaderNode.ReadAsync(_ => 1, cancelled), cluster.LeaderNode.Operators.TryAddMember(new NodeId(2), cancelled),
-            cluster.LeaderNode.Operators.TryTransferLeadership(cluster.Follower, cancelled),
+            cluster.LeaderNode.ReadAsync(_ => 1, cancelled), cluster.LeaderNode.Node.Operators.TryAddMember(new NodeId(2), cancelled),
+            cluster.LeaderNode.Node.Operators.TryTransferLeadership(cluster.Follower, cancelled),
         ];
         cluster.Advance(1);
 
@@ -319,12 +321,12 @@ public sealed class CommandProposerTests
         var cluster = ListNodes.StartWithLeader();
         cluster.Await(cluster.FollowerNode.ProposeAsync("a"));
         var node = cluster.FollowerNode;
-        cluster.Isolate(node);
+        cluster.Isolate(node.Node);
         var singleAttempt = node.TryProposeAsync("b");
         Task[] requests = [node.ProposeAsync("c"), node.ReadAsync(state => state.Count)];
         cluster.Advance(0.001);
 
-        node.StopImmediately();
+        node.Node.StopImmediately();
 
         Assert.Equal(new RequestOutcome<int>.Unknown(), cluster.Await(singleAttempt));
         Assert.All(requests, request => Assert.Equal(
@@ -341,15 +343,15 @@ public sealed class CommandProposerTests
 
         List<Task> requests =
         [
-            node.ProposeAsync("b"), node.TryProposeAsync("b"), node.ReadAsync(_ => 1), node.Operators.TryAddMember(new NodeId(4)),
-            node.Operators.TryRemoveMember(new NodeId(2)), node.Operators.TryTransferLeadership(new NodeId(2)),
-            node.Operators.TryChangeMembership(new MembershipChange.AddLearner(new NodeId(99))),        // S99 is not known to the transport
+            node.ProposeAsync("b"), node.TryProposeAsync("b"), node.ReadAsync(_ => 1), node.Node.Operators.TryAddMember(new NodeId(4)),
+            node.Node.Operators.TryRemoveMember(new NodeId(2)), node.Node.Operators.TryTransferLeadership(new NodeId(2)),
+            node.Node.Operators.TryChangeMembership(new MembershipChange.AddLearner(new NodeId(99))),     // the transport lacks S99
         ];
 
         Assert.All(requests, request => Assert.IsType<ObjectDisposedException>(request.Exception?.InnerException));
     }
 
-    private sealed class SumStateMachine : JsonStateMachine<int, int, int>
+    private sealed class SumStateMachine : PlainStateMachine<int, int, int>
     {
         public override int InitialState => 0;
 

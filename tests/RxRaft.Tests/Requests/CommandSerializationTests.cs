@@ -16,7 +16,7 @@ public sealed class CommandSerializationTests
     {
         using var cancellation = new CancellationTokenSource();
         var cluster = ListNodes.Start();
-        var node = cluster.Start(new(1), new ListStateMachine { CommandSerializer = new InterningSerializer() });
+        var node = cluster.Start(new(1), new ListStateMachine { CommandText = new InterningSerializer() });
         var token = canBeCancelled ? cancellation.Token : default;
         cluster.Await(node.ProposeAsync("a", token));
 

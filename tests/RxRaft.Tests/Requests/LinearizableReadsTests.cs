@@ -25,12 +25,12 @@ public sealed class LinearizableReadsTests
     {
         var cluster = ListNodes.StartWithLeader();
         cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
-        var lastIndex = cluster.LeaderNode.State.Log.LastIndex;
+        var lastIndex = cluster.LeaderNode.Node.State.Log.LastIndex;
 
         cluster.Await(cluster.FollowerNode.ReadAsync(state => state.Count));
         cluster.Await(cluster.LeaderNode.ReadAsync(state => state.Count));
 
-        Assert.Equal(lastIndex, cluster.LeaderNode.State.Log.LastIndex);
+        Assert.Equal(lastIndex, cluster.LeaderNode.Node.State.Log.LastIndex);
     }
 
     /// <remarks>The leader's heartbeats do not wait for its storage, so the leader itself must step down (§10.2.1).</remarks>
@@ -40,14 +40,14 @@ public sealed class LinearizableReadsTests
         var cluster = ListNodes.StartWithLeader();
         var (oldLeader, follower) = (cluster.LeaderNode, cluster.FollowerNode);
         cluster.Await(follower.ProposeAsync("a"));
-        cluster.HangStorage(oldLeader);
+        cluster.HangStorage(oldLeader.Node);
 
         var command = follower.ProposeAsync("b");
         var read    = follower.ReadAsync(state => state.Count);
 
         Assert.Equal(2, cluster.Await(command));
         Assert.InRange(cluster.Await(read), 1, 2);
-        cluster.RunUntil(() => oldLeader.State.Role is not Role.Leader, "the leader steps down");
+        cluster.RunUntil(() => oldLeader.Node.State.Role is not Role.Leader, "the leader steps down");
         Assert.Equal(3, cluster.Await(follower.ProposeAsync("c")));
     }
 
@@ -57,12 +57,12 @@ public sealed class LinearizableReadsTests
         var cluster = ListNodes.StartWithLeader();
         var (oldLeader, follower) = (cluster.LeaderNode, cluster.FollowerNode);
         cluster.Await(oldLeader.ProposeAsync("a"));
-        cluster.Isolate(oldLeader);
+        cluster.Isolate(oldLeader.Node);
         var read = oldLeader.ReadAsync(state => state.Count);
         cluster.Await(follower.ProposeAsync("b"));
         Assert.False(read.IsCompleted);
 
-        cluster.Reconnect(oldLeader);
+        cluster.Reconnect(oldLeader.Node);
 
         Assert.Equal(2, cluster.Await(read));
     }

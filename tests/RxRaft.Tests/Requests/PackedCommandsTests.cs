@@ -102,7 +102,7 @@ public sealed class PackedCommandsTests
         machine.Apply(builder, new(new(new(1), new(1)), first));
         var results = Enumerable.Range(0, packed.Count).Select(i => machine.ApplyPacked(builder, new(1), first, packed, i));
 
-        Assert.Equal([2, 1, 2, 3], results.Somes().Select(outcome => outcome.GetResult()).ToList());
+        Assert.Equal([2, 1, 2, 3], results.Somes().Select(outcome => outcome.GetResult().Unwrap<int>()).ToList());
     }
 
     [Theory, MemberData(nameof(Seeds))]
@@ -201,7 +201,7 @@ public sealed class PackedCommandsTests
     private static LogEntries Decode(byte[] bytes) =>
         Assert.IsType<RaftMessage.AppendEntries>(Assert.Single(TestFrames.Decode(bytes))).Entries;
 
-    private sealed class Counter : JsonStateMachine<int, int, int>
+    private sealed class Counter : PlainStateMachine<int, int, int>
     {
         public override int InitialState => 0;
 

@@ -14,13 +14,13 @@ public sealed class PreparedCommandTests
     {
         ReadOnlyMemory<byte> received = Encoding.UTF8.GetBytes($"\"{LargeText}\"");
 
-        Assert.True(received.Span.Overlaps(PreparedCommand.Create(machine, LargeText, new(), received).Bytes.Span));
+        Assert.True(received.Span.Overlaps(PreparedCommand.Create(machine, machine.Wrap(LargeText), new(), received).Bytes.Span));
     }
 
     [Fact]
     public void Command_that_a_remote_client_has_written_differently_is_written_again()
     {
-        var prepared = PreparedCommand.Create(machine, "text", new(), source: "  \"text\""u8.ToArray());
+        var prepared = PreparedCommand.Create(machine, machine.Wrap("text"), new(), source: "  \"text\""u8.ToArray());
 
         Assert.Equal("\"text\"", Encoding.UTF8.GetString(prepared.Bytes.Span));
     }
@@ -29,16 +29,16 @@ public sealed class PreparedCommandTests
     public void Large_value_does_not_change_when_its_buffer_is_reused()
     {
         var buffer = SerializationBuffer.Rent();
-        machine.CommandSerializer.Serialize(LargeText, buffer);
+        machine.CommandFormat.Serialize(LargeText, buffer);
         var bytes = buffer.Complete();
 
         Assert.Same(buffer, SerializationBuffer.Rent());
-        machine.CommandSerializer.Serialize("other", buffer);
+        machine.CommandFormat.Serialize("other", buffer);
 
-        Assert.Equal(LargeText, machine.CommandSerializer.Deserialize(bytes));
+        Assert.Equal(LargeText, machine.CommandFormat.Deserialize(bytes));
     }
 
-    private sealed class LastText : JsonStateMachine<string, string, int>
+    private sealed class LastText : PlainStateMachine<string, string, int>
     {
         public override string InitialState => "";
 

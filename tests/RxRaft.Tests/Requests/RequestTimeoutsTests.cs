@@ -20,7 +20,7 @@ public sealed class RequestTimeoutsTests
         var node = cluster[1];
         if (kind != "first proposal") cluster.Await(node.ProposeAsync("a"));
         cluster.Advance(5);
-        cluster.Isolate(node);
+        cluster.Isolate(node.Node);
         cluster.Advance(2.4);
 
         var request = kind == "read"
@@ -72,12 +72,12 @@ public sealed class RequestTimeoutsTests
     {
         var node = cluster.FollowerNode;
         cluster.Await(node.ProposeAsync("a"));
-        cluster.Isolate(node);
+        cluster.Isolate(node.Node);
         WaitForTimeout(node.ProposeAsync("b"), wasSent: true);
 
         var later = node.ProposeAsync("c");
         cluster.Advance(9);
-        cluster.Reconnect(node);
+        cluster.Reconnect(node.Node);
 
         Assert.Equal(2, cluster.Await(later));
         cluster.Advance(1);
@@ -89,18 +89,18 @@ public sealed class RequestTimeoutsTests
     {
         var node = cluster.FollowerNode;
         cluster.Await(node.ProposeAsync("a"));
-        cluster.Isolate(node);
+        cluster.Isolate(node.Node);
         cluster.Await(cluster.LeaderNode.ProposeAsync("b"));
         cluster.Advance(1);
 
-        Assert.Equal((node.State.LastApplied, Array("a")), node.ReadStale());
+        Assert.Equal((node.Node.State.LastApplied, Array("a")), node.LatestState);
     }
 
     [Fact]
     public async Task Caller_with_a_timeout_never_runs_the_state_machine_which_could_hang()
     {
         var (id, members) = (new NodeId(1), ClusterConfiguration.Of(1));
-        await using var node = RaftNode.Start(new()
+        await using var node = new PlainNode<Arr<string>, string, int>(RaftNode.Start(new()
         {
             Id = id,
             InitialConfiguration = members,
@@ -108,7 +108,7 @@ public sealed class RequestTimeoutsTests
             Storage = new InMemoryStorage(),
             Protocol = ProtocolOptions.Paper,
             RequestTimeout = TimeSpan.FromMinutes(1),
-        }, ListStateMachine.Instance);
+        }, ListStateMachine.Instance));
 
         for (var i = 0; i < 300; i++)       // long enough for the state machine to count as fast
             Assert.Equal("raft S1 state machine", await node.ReadAsync(_ => Thread.CurrentThread.Name));
@@ -120,12 +120,12 @@ public sealed class RequestTimeoutsTests
         Assert.Throws<ArgumentException>(() => ListNodes.Start(requestTimeout: TimeSpan.Zero)).Message, StringComparison.Ordinal);
 
     /// <summary>Such a leader never steps down, so nothing but the timeout ends its requests.</summary>
-    private RaftNode<Arr<string>, string, int> MakeOnlyVoterWithHungStorage()
+    private PlainNode<Arr<string>, string, int> MakeOnlyVoterWithHungStorage()
     {
         var leader = cluster.LeaderNode;
         foreach (var follower in cluster.FollowerNodes)
-            Assert.IsType<RequestOutcome.Done>(cluster.Await(leader.Operators.TryRemoveMember(follower.Id)));
-        cluster.HangStorage(leader);
+            Assert.IsType<RequestOutcome.Done>(cluster.Await(leader.Node.Operators.TryRemoveMember(follower.Id)));
+        cluster.HangStorage(leader.Node);
         return leader;
     }
 

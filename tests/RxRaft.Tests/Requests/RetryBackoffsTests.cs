@@ -12,11 +12,11 @@ public sealed class RetryBackoffsTests
         var cluster = ListNodes.StartWithLeader();
         foreach (var node in cluster.FollowerNodes) cluster.Await(node.ProposeAsync("before"));
         cluster.Advance(1);
-        cluster.Isolate(cluster.LeaderNode);
+        cluster.Isolate(cluster.LeaderNode.Node);
         var results = cluster.FollowerNodes.Select(node => node.ProposeAsync("lost")).ToList();
         cluster.Advance(0.001);
 
-        cluster.RefuseConnections(cluster.LeaderNode);
+        cluster.RefuseConnections(cluster.LeaderNode.Node);
 
         cluster.RunUntil(() => results.ForAll(result => result.IsCompletedSuccessfully), "both answers", seconds: 0.005);
     }
@@ -32,7 +32,7 @@ public sealed class RetryBackoffsTests
         var backoffs = new RetryBackoffs(
             TimeSpan.FromMilliseconds(50), () =>
                 MonotonicTime.Zero + watch.Elapsed, clock, new TestContinuations(backoff => backoff.Execute()));
-        backoffs.OnStep(ListNodes.StartWithLeader().FollowerNode.State);
+        backoffs.OnStep(ListNodes.StartWithLeader().FollowerNode.Node.State);
         clock.AdvanceBy(TimeSpan.FromMilliseconds(leaderKnownFor));
 
         var backoff = backoffs.Wait(default);

@@ -73,14 +73,14 @@ public sealed class NodeThreadOptionsTests
     private static async Task<Seq<Thread>> ObserveContinuations()
     {
         var (nodeId, configuration) = (new NodeId(1), ClusterConfiguration.Of(1));
-        await using var node = RaftNode.Start(new()
+        await using var node = new PlainNode<Arr<string>, string, int>(RaftNode.Start(new()
         {
             Id = nodeId,
             InitialConfiguration = configuration,
             Transport = new InMemoryNetwork(configuration).Connect(nodeId),
             Storage = new InMemoryStorage(),
             Protocol = ProtocolOptions.Paper,
-        }, ListStateMachine.Instance);
+        }, ListStateMachine.Instance));
         await node.ProposeAsync("opens the session");
 
         var (continuations, done) = (Seq<Thread>(), new TaskCompletionSource());
@@ -107,7 +107,7 @@ public sealed class NodeThreadOptionsTests
         });
 
         // Another thread answers only when the caller waits. Otherwise the caller would find the answer and continue on its own thread.
-        using var subscription = node.UnguardedAppliedStates.Subscribe(_ =>
+        using var subscription = node.Node.Machines.Get<Arr<string>>().UnguardedAppliedStates.Subscribe(_ =>
         {
             if (Thread.CurrentThread != caller) callerIsWaiting.Wait();
         });

@@ -168,8 +168,9 @@ public sealed class RaftNodeOptionsTests
             Storage = new InMemoryStorage(),
         };
 
-        Assert.Throws<ArgumentNullException>("stateMachine", () => RaftNode.Start<int, int, int>(options, null!));
-        Assert.Throws<ArgumentNullException>("stateMachine", () => RaftNode.Join<int, int, int>(options, null!));
+        Assert.Throws<ArgumentNullException>("stateMachines", () => RaftNode.Start(options, null!));
+        Assert.Throws<ArgumentNullException>("stateMachines", () => RaftNode.Join(options, null!));
+        Assert.Throws<ArgumentException>(() => RaftNode.Start(options, (RaftStateMachine)null!));
         Assert.Throws<ArgumentNullException>("Transport", () => RaftNode.Start(options with { Transport = null! }));
         Assert.Throws<ArgumentNullException>("Storage", () => RaftNode.Start(options with { Storage = null! }));
         Assert.Throws<ArgumentNullException>("value", () => RaftNode.Start(options with { Protocol = null! }));

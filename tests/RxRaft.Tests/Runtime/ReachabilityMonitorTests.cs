@@ -9,7 +9,7 @@ public sealed class ReachabilityMonitorTests
     [Fact]
     public void Member_without_an_address_is_reported_after_two_seconds_and_is_an_alarm_after_a_minute()
     {
-        var state = ListNodes.StartWithLeader()[1].State;
+        var state = ListNodes.StartWithLeader()[1].Node.State;
         var transport = new InMemoryNetwork(ClusterConfiguration.Of(1, 2)).Connect(state.Self);
         var (scheduler, inputs) = (new TestScheduler(), new List<Input>());
         using var monitor = new ReachabilityMonitor(transport, () => state).Run(scheduler).Subscribe(inputs.Add);
@@ -25,7 +25,7 @@ public sealed class ReachabilityMonitorTests
     [Fact]
     public void Node_reports_when_it_misses_no_member_any_more()
     {
-        var state = ListNodes.StartWithLeader()[1].State;
+        var state = ListNodes.StartWithLeader()[1].Node.State;
         var remaining = ClusterConfiguration.Of(1, 2);
         var transport = new InMemoryNetwork(remaining).Connect(state.Self);
         var (scheduler, inputs) = (new TestScheduler(), new List<Input>());
@@ -50,7 +50,7 @@ public sealed class ReachabilityMonitorTests
         var proposal = cluster.LeaderNode.ProposeAsync("a");
         cluster.AdvanceThroughHalt(seconds: 1);
 
-        Assert.Same(failure, follower.Completion.Exception?.GetBaseException());
+        Assert.Same(failure, follower.Node.Completion.Exception?.GetBaseException());
         Assert.Equal(1, cluster.Await(proposal));
     }
 

@@ -17,18 +17,19 @@ public sealed class LookaheadTests
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var stateMachine = new DelegateStateMachine<(bool IsPurged, int Count), int>(() => default, Apply)
         {
-            NextTimer = state => state.IsPurged ? None : new Timer<int>(TimeSpan.Zero, Purge),
+            NextTimer = state => state.IsPurged ? null : (TimeSpan.Zero, Purge),
         };
         var cluster = ClusterConfiguration.Of(1);
         var transport = new InMemoryNetwork(cluster).Connect(new(1));
         await using var node = RaftNode.Start(
             new() { Id = new(1), InitialConfiguration = cluster, Transport = transport, Storage = new InMemoryStorage() }, stateMachine);
+        var client = node.GetClient<(bool IsPurged, int Count)>();
 
         await started.Task.WaitAsync(MaxWait);
-        await Task.Run(() => node.ProposeAsync(1)).WaitAsync(MaxWait);
+        await Task.Run(() => client.ProposeAsync(stateMachine.Wrap(1))).WaitAsync(MaxWait);
         mayEnd.Set();
 
-        Assert.Equal((true, 1), await node.States.FirstAsync(state => state.IsPurged).Timeout(MaxWait));
+        Assert.Equal((true, 1), await client.States.FirstAsync(state => state.IsPurged).Timeout(MaxWait));
 
         (bool, int) Apply((bool IsPurged, int Count) state, int command)
         {

@@ -26,7 +26,7 @@ public sealed class NodeStatesTests
         cluster.Await(Task.WhenAll(Enumerable.Range(0, 20).Select(n => cluster[1].ProposeAsync($"{n}"))));
         cluster.Advance(0.1);
 
-        var commitIndex = (int)cluster.LeaderNode.State.CommitIndex.Value;
+        var commitIndex = (int)cluster.LeaderNode.Node.State.CommitIndex.Value;
         Assert.All(statesPerNode, states =>
         {
             Assert.Equal(Enumerable.Range(commitIndex - 19, 20), states.Skip(1).Select(state => (int)state.Index.Value));
@@ -43,7 +43,7 @@ public sealed class NodeStatesTests
         var cluster = ListNodes.StartWithLeader();
         cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
         cluster.Await(cluster.LeaderNode.ProposeAsync("b"));
-        var lastApplied = cluster.LeaderNode.State.LastApplied;
+        var lastApplied = cluster.LeaderNode.Node.State.LastApplied;
 
         var states = ObserveStates(cluster.LeaderNode);
         cluster.Advance(0.001);
@@ -73,14 +73,14 @@ public sealed class NodeStatesTests
     {
         var cluster = ListNodes.StartWithLeader(requestTimeout: TimeSpan.FromMilliseconds(200));
         var node = cluster.FollowerNode;
-        cluster.Isolate(node);
+        cluster.Isolate(node.Node);
         cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
 
         var states = ObserveStates(node);
         cluster.Advance(1);
         Assert.Empty(states);
 
-        cluster.Reconnect(node);
+        cluster.Reconnect(node.Node);
         cluster.Advance(1);
         Assert.Equal(Array("a"), Assert.Single(states).State);
     }
@@ -90,7 +90,7 @@ public sealed class NodeStatesTests
     {
         var cluster = ListNodes.StartWithLeader();
         var (node, error) = (cluster.LeaderNode, default(Exception));
-        cluster.Await(node.Operators.TryRemoveMember(node.Id));
+        cluster.Await(node.Node.Operators.TryRemoveMember(node.Id));
 
         node.States.Subscribe(_ => { }, failure => error = failure);
         cluster.Advance(1);
@@ -160,16 +160,16 @@ public sealed class NodeStatesTests
     {
         var cluster = ListNodes.StartWithLeader();
         var (node, failures) = (cluster.FollowerNode, new List<Reason.ObserverFailed>());
-        ThrowIn(node.ObserveTransitions());
-        ThrowIn(node.StatusChanges);
-        ThrowIn(node.Leadership);
-        ThrowIn(node.Role);
-        ThrowIn(node.Membership);
-        ThrowIn(node.Alarms);
+        ThrowIn(node.Node.ObserveTransitions());
+        ThrowIn(node.Node.StatusChanges);
+        ThrowIn(node.Node.Leadership);
+        ThrowIn(node.Node.Role);
+        ThrowIn(node.Node.Membership);
+        ThrowIn(node.Node.Alarms);
         ThrowIn(node.States);
-        using var log = node.Transitions.Subscribe(step => failures.AddRange(step.Reasons.OfType<Reason.ObserverFailed>()));
+        using var log = node.Node.Transitions.Subscribe(step => failures.AddRange(step.Reasons.OfType<Reason.ObserverFailed>()));
 
-        cluster.Await(cluster.LeaderNode.Operators.TryTransferLeadership(node.Id));
+        cluster.Await(cluster.LeaderNode.Node.Operators.TryTransferLeadership(node.Id));
         cluster.Await(node.ProposeAsync("a"));
 
         Assert.Equal(observables.Split(' '), failures.Select(failure => failure.Observable).Order());
@@ -183,24 +183,24 @@ public sealed class NodeStatesTests
     {
         var cluster = ListNodes.StartWithLeader();
         var (node, notified, shouldThrow) = (cluster.FollowerNode, new List<string>(), false);
-        using var faulty = node.UnguardedTransitions.Subscribe(
+        using var faulty = node.Node.UnguardedTransitions.Subscribe(
             _ =>
             {
                 if (shouldThrow) throw new InvalidOperationException("observer");
             },
             _ => { });
-        using var withoutErrorHandler = node.Transitions.Subscribe(_ => { });
-        using var transitions = node.Transitions.Subscribe(_ => { }, _ => notified.Add("transitions"));
-        using var roles = node.Role.Subscribe(_ => { }, _ => notified.Add("roles"));
-        cluster.Isolate(node);
-        cluster.RunUntil(() => node.State.Role is Role.PreCandidate, "the node has no leader");
+        using var withoutErrorHandler = node.Node.Transitions.Subscribe(_ => { });
+        using var transitions = node.Node.Transitions.Subscribe(_ => { }, _ => notified.Add("transitions"));
+        using var roles = node.Node.Role.Subscribe(_ => { }, _ => notified.Add("roles"));
+        cluster.Isolate(node.Node);
+        cluster.RunUntil(() => node.Node.State.Role is Role.PreCandidate, "the node has no leader");
         var read = node.ReadAsync(state => state.Count);            // waits for the next attempt, because there is no leader
         cluster.Advance(0.01);
 
         shouldThrow = true;
         cluster.AdvanceThroughHalt(seconds: 10);
 
-        Assert.True(node.Completion.IsFaulted);
+        Assert.True(node.Node.Completion.IsFaulted);
         Assert.Equal(["transitions", "roles"], notified);
         cluster.AwaitFailure<ObjectDisposedException>(read);
     }
@@ -224,18 +224,18 @@ public sealed class NodeStatesTests
     {
         var cluster = ListNodes.StartWithLeader();
         var (node, completed) = (cluster.FollowerNode, 0);
-        using var faultyTransitions = node.Transitions.Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
+        using var faultyTransitions = node.Node.Transitions.Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
         using var faultyStates = node.States.Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
-        using var transitions = node.Transitions.Subscribe(_ => { }, () => completed++);
+        using var transitions = node.Node.Transitions.Subscribe(_ => { }, () => completed++);
         using var states = node.States.Subscribe(_ => { }, () => completed++);
 
         await node.DisposeAsync();
 
         Assert.Equal(2, completed);
-        Assert.True(node.Completion.IsCompletedSuccessfully);
+        Assert.True(node.Node.Completion.IsCompletedSuccessfully);
     }
 
-    private static List<(LogIndex Index, Arr<string> State)> ObserveStates(RaftNode<Arr<string>, string, int> node)
+    private static List<(LogIndex Index, Arr<string> State)> ObserveStates(PlainNode<Arr<string>, string, int> node)
     {
         var states = new List<(LogIndex, Arr<string>)>();
         node.States.WithIndex().Subscribe(states.Add, _ => { });

@@ -17,7 +17,7 @@ public sealed class SampledStateMachineTests
 
         Assert.Throws<RaftRequestException>(() => production.Await(node.ProposeAsync(2)));
         Assert.Matches(@"\(2\) changes the state that it gets", production.FindAlarm(AlarmKind.ApplyStopped));
-        Assert.Equal(3, production.Start(CreateSum(changesInPlaceAt: 0)).ReadStale().State[0]);
+        Assert.Equal(3, production.Start(CreateSum(changesInPlaceAt: 0)).LatestState.State[0]);
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class SampledStateMachineTests
         production.Start(new DelegateStateMachine<Queue<TimeSpan>, int>(() => new([TimeSpan.Zero]), Dequeue)
         {
             IsMutable = true,
-            NextTimer = due => due.TryPeek(out var time) ? new Timer<int>(time, 0) : None,
+            NextTimer = due => due.TryPeek(out var time) ? (time, 0) : null,
         });
 
         Assert.Matches("changes the state that it gets", production.FindAlarm(AlarmKind.ApplyStopped));
@@ -39,7 +39,7 @@ public sealed class SampledStateMachineTests
         var state = ReplicatedState.CreateInitial(stateMachine) with { LastApplied = new(1) };
         var worker = new SnapshotWorker(new InMemoryStorage(), scheduler);
         Input? result = null;
-        var copy = new StateCopy<int[], int, int>(stateMachine, state, maxVerifiedBytes: null);
+        var copy = new StateCopy<int[]>(stateMachine, state, maxVerifiedBytes: null);
         worker.Take([copy], new(new(1), new(1)), ClusterConfiguration.Of(1)).Subscribe(input => result = input);
 
         state.State[0]++;
@@ -73,7 +73,7 @@ public sealed class SampledStateMachineTests
 
         var loss = Assert.Throws<ArgumentException>(() => development.Await(node.ProposeAsync((1, "\uD83D"))));
 
-        Assert.Matches("command.Item2 is read back with another value", loss.Message);
+        Assert.Matches("command.Value.Item2 is read back with another value", loss.Message);
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class SampledStateMachineTests
 
         development.Await(node.ProposeAsync(new([1, 2])));
 
-        Assert.Equal(1, node.ReadStale().State);
+        Assert.Equal(1, node.LatestState.State);
     }
 
     [Fact]
@@ -92,10 +92,10 @@ public sealed class SampledStateMachineTests
         const int Commands = 200_000;
         var calls = 0;
         var stateMachine = new DelegateStateMachine<int, int>(() => 0, (state, _) => ++calls > 0 ? state : 1);
-        var sampled = new SampledStateMachine<int, int, int>(
+        var sampled = new SampledStateMachine<int>(
             stateMachine, CheckDepth.SmallStates, now: () => MonotonicTime.Zero + TimeSpan.FromMilliseconds(calls), finding: new());
 
-        for (var i = 0; i < Commands; i++) sampled.Apply(0, 0, default);
+        for (var i = 0; i < Commands; i++) sampled.Apply(0, (ICommand<int>)stateMachine.Wrap(0), default);
 
         Assert.InRange((calls - Commands) / (double)calls, 0.01, 0.02);
     }

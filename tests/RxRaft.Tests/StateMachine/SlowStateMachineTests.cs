@@ -19,7 +19,7 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
     };
 
     private readonly BlockingStateMachine stateMachine = new();
-    private readonly List<RaftNode<int, int, int>> nodes = [];
+    private readonly List<PlainNode<int, int, int>> nodes = [];
     private readonly List<TestTransport> transports = [];
 
     public Task InitializeAsync()
@@ -27,14 +27,14 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
         foreach (var id in Configuration.Members) transports.Add(TestTransport.Start(id));
         ConnectAll([.. transports]);
         foreach (var transport in transports)
-            nodes.Add(RaftNode.Start(new()
+            nodes.Add(new(RaftNode.Start(new()
             {
                 Id = transport.Transport.NodeId,
                 InitialConfiguration = Configuration,
                 Transport = transport.Transport,
                 Storage = new InMemoryStorage(),
                 Protocol = Settings,
-            }, stateMachine));
+            }, stateMachine)));
         return Task.CompletedTask;
     }
 
@@ -52,18 +52,18 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
     public async Task Leader_keeps_its_leadership_while_every_node_applies_a_slow_command()
     {
         for (var n = 0; n < 1_000; n++) await nodes[n % 3].ProposeAsync(1).WaitAsync(MaxWait);
-        var leader = nodes.Single(node => node.State.Role is Role.Leader);
-        var (term, leaseEnd) = (leader.State.CurrentTerm, leader.State.LeaseEnd.Single());
+        var leader = nodes.Single(node => node.Node.State.Role is Role.Leader);
+        var (term, leaseEnd) = (leader.Node.State.CurrentTerm, leader.Node.State.LeaseEnd.Single());
 
         var result = Task.Run(() => leader.ProposeAsync(BlockingStateMachine.Slow));        // may apply the command on its own thread
         stateMachine.SlowCommand.WaitUntilStarted();
-        var later = await leader.Transitions.Select(step => step.State)
+        var later = await leader.Node.Transitions.Select(step => step.State)
             .FirstAsync(state =>
                 state.CurrentTerm > term || state.LeaseEnd.Exists(end => end > leaseEnd + Settings.MaxElectionTimeout))
             .Timeout(MaxWait).ToTask();
 
         Assert.Equal((term, false), (later.CurrentTerm, result.IsCompleted));
-        foreach (var node in nodes) Assert.Matches(@"the command at #\d+ \(0\)", (await WaitForAlarms(node, count: 1))[0].Message);
+        foreach (var node in nodes) Assert.Matches(@"the command at #\d+ \(0\)", (await WaitForAlarms(node.Node, count: 1))[0].Message);
         stateMachine.SlowCommand.Release();
         Assert.Equal(1_000, await result.WaitAsync(MaxWait));
     }
@@ -73,7 +73,7 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
     public async Task Leader_with_a_blocking_read_is_replaced_and_recovers()
     {
         for (var n = 0; n < 300; n++) await nodes[n % 3].ProposeAsync(1).WaitAsync(MaxWait);
-        var leader = nodes.Single(node => node.State.Role is Role.Leader);
+        var leader = nodes.Single(node => node.Node.State.Role is Role.Leader);
         var follower = nodes.First(node => node != leader);
         using var faulty = leader.States.Where(state => state > 300).Subscribe(_ => throw new InvalidOperationException());
         _ = Task.Run(() => leader.ReadAsync(state =>
@@ -84,12 +84,12 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
         await Task.Run(stateMachine.SlowCommand.WaitUntilStarted);
 
         for (var n = 0; n < 2; n++) await follower.ProposeAsync(1).WaitAsync(MaxWait);
-        await follower.Leadership.FirstAsync(current => current.Leader.Exists(id => id != leader.Id)).Timeout(MaxWait).ToTask();
+        await follower.Node.Leadership.FirstAsync(current => current.Leader.Exists(id => id != leader.Id)).Timeout(MaxWait).ToTask();
 
-        Assert.Matches("stalled by a read", (await WaitForAlarms(leader, count: 1))[0].Message);
+        Assert.Matches("stalled by a read", (await WaitForAlarms(leader.Node, count: 1))[0].Message);
         Assert.Equal(303, await follower.ProposeAsync(1).WaitAsync(MaxWait));
         stateMachine.SlowCommand.Release();
-        await WaitForAlarms(leader, count: 0);
+        await WaitForAlarms(leader.Node, count: 0);
         Assert.Equal(304, await leader.ProposeAsync(1).WaitAsync(MaxWait));
     }
 
@@ -97,7 +97,7 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
         node.Alarms.FirstAsync(alarms => alarms.Count == count).Timeout(MaxWait).ToTask();
 
     /// <summary>Adds up all commands. The command 0 blocks until the test releases it.</summary>
-    private sealed class BlockingStateMachine : JsonStateMachine<int, int, int>
+    private sealed class BlockingStateMachine : PlainStateMachine<int, int, int>
     {
         public const int Slow = 0;
 

@@ -21,7 +21,7 @@ public sealed class SnapshotSizeTests
         cluster.Await(cluster.Start(stateMachine).ProposeAsync("Launch \U0001F680 day"));
         cluster.TakeSnapshot();
 
-        Assert.Equal("Launch \uD83D", cluster.Start(stateMachine).ReadStale().State.Single());
+        Assert.Equal("Launch \uD83D", cluster.Start(stateMachine).LatestState.State.Single());
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class SnapshotSizeTests
     {
         var stateMachine = new DelegateStateMachine<T, int>(() => state, (same, _) => same);
         var policy = SnapshotPolicy.Default.FitInto(memoryBytes);
-        var verifier = new SnapshotVerifier<T, int, int>(stateMachine, policy.MaxVerifiedBytes, memoryBytes);
+        var verifier = new SnapshotVerifier<T>(stateMachine, policy.MaxVerifiedBytes, memoryBytes);
         return Xunit.Record.Exception(() => verifier.VerifyInMemory(ReplicatedState.CreateInitial(stateMachine)))?.Message;
     }
 }

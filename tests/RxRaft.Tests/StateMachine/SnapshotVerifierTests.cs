@@ -117,11 +117,11 @@ public sealed class SnapshotVerifierTests
         var state = ReplicatedState.CreateInitial(stateMachine).ToBuilder();
         stateMachine.Apply(state, new LogEntry(new(new(1), new(1)), new Payload.OpenSession(new(SessionId.None, 1), MaxSessions: 1)));
         stateMachine.Apply(state, new LogEntry(new(new(1), new(2)), new Payload.Command(new(new(1), 1), 1, "0"u8.ToArray())));
-        new SnapshotVerifier<T, int, T>(stateMachine, long.MaxValue).VerifyInMemory(state.ReplicatedState)
+        new SnapshotVerifier<T>(stateMachine, long.MaxValue).VerifyInMemory(state.ReplicatedState)
             .IfSome(dropped => throw dropped.FirstFailure);
     })?.Message;
 
-    private sealed class Constant<T>(T value) : JsonStateMachine<T, int, T>
+    private sealed class Constant<T>(T value) : PlainStateMachine<T, int, T>
     {
         public override T InitialState => value;
 

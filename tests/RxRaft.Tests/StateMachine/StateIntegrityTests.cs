@@ -26,7 +26,7 @@ public sealed class StateIntegrityTests
 
         Restart(cluster, 1, 2, 3);
 
-        Assert.True(cluster[1].State.Snapshot.Size > 0);
+        Assert.True(cluster[1].Node.State.Snapshot.Size > 0);
         Assert.Equal((Deposits, Deposits), Read(cluster)["ada"]);
         Assert.Empty(alarms);
     }
@@ -39,7 +39,7 @@ public sealed class StateIntegrityTests
 
         Restart(cluster, 1, 2, 3);
 
-        Assert.True(cluster[1].State.Snapshot.Size > 0);
+        Assert.True(cluster[1].Node.State.Snapshot.Size > 0);
         Assert.Equal(Deposits, Read(cluster).Pots["ada"]);
     }
 
@@ -71,7 +71,7 @@ public sealed class StateIntegrityTests
     {
         var cluster = Start(CreateBank(Lossy), maxVerifiedBytes: 10);
 
-        Assert.True(cluster[1].State.Snapshot.Size > 10);
+        Assert.True(cluster[1].Node.State.Snapshot.Size > 10);
         Assert.DoesNotContain(alarms, alarm => alarm.Kind == AlarmKind.SnapshotFailed);
     }
 
@@ -83,7 +83,7 @@ public sealed class StateIntegrityTests
 
         Restart(cluster, 1);
 
-        Assert.Equal(3, cluster[1].State.StateCheck.Digests.Count);
+        Assert.Equal(3, cluster[1].Node.State.StateCheck.Digests.Count);
         Assert.Empty(alarms);
     }
 
@@ -97,7 +97,7 @@ public sealed class StateIntegrityTests
             snapshotEntries: snapshotEntries);
 
         Assert.Equal(Deposits, Read(cluster));
-        Assert.Contains("no value", Assert.Single(cluster[1].State.Alarms).Message, StringComparison.Ordinal);
+        Assert.Contains("no value", Assert.Single(cluster[1].Node.State.Alarms).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class StateIntegrityTests
 
         Restart(cluster, 3);
 
-        Assert.Matches("another state than before the restart.*serializer", Assert.Single(cluster[3].State.Alarms).Message);
+        Assert.Matches("another state than before the restart.*serializer", Assert.Single(cluster[3].Node.State.Alarms).Message);
     }
 
     [Fact]
@@ -121,12 +121,12 @@ public sealed class StateIntegrityTests
         cluster.ConfigureNode = node => node with { Protocol = node.Protocol with { CheckReplay = false } };
 
         Restart(cluster, 3);
-        Assert.Contains("S3 differs from that of S1", Assert.Single(cluster[3].State.Alarms).Message, StringComparison.Ordinal);
-        Assert.Equal(AlarmKind.StateDiverged, Assert.Single(cluster[1].State.Alarms).Kind);
+        Assert.Contains("S3 differs from that of S1", Assert.Single(cluster[3].Node.State.Alarms).Message, StringComparison.Ordinal);
+        Assert.Equal(AlarmKind.StateDiverged, Assert.Single(cluster[1].Node.State.Alarms).Kind);
 
         cluster.Cluster.SetStateMachine(new(3), CreateBank());
         Restart(cluster, 3);
-        Assert.Empty(cluster[1].State.Alarms);
+        Assert.Empty(cluster[1].Node.State.Alarms);
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class StateIntegrityTests
 
         Restart(cluster, 1);
 
-        Assert.True(cluster[1].State.Snapshot.Size > 0);
+        Assert.True(cluster[1].Node.State.Snapshot.Size > 0);
         Assert.Equal("Backup ada archive", string.Join(' ', Read(cluster)));
         Assert.Empty(alarms);
     }
@@ -156,7 +156,7 @@ public sealed class StateIntegrityTests
     {
         var cluster = Start<ImmutableSortedSet<string>?>(new(null, (_, name, _) => [name]), maxVerifiedBytes: maxVerifiedBytes);
 
-        Assert.Equal(0, cluster[1].State.Snapshot.Size);
+        Assert.Equal(0, cluster[1].Node.State.Snapshot.Size);
         Assert.Contains("create the ImmutableSortedSet with StringComparer.Ordinal", alarms[0].Message, StringComparison.Ordinal);
     }
 
@@ -190,7 +190,7 @@ public sealed class StateIntegrityTests
         };
         var cluster = new VirtualCluster<TState, (string, int), long?>(
             ListNodes.ExactTimes with { Protocol = protocol }, bank, VirtualCluster.AcceptAnyState<TState>());
-        cluster.StartedNodes.SelectMany(node => node.Alarms).Subscribe(alarms.AddRange);
+        cluster.StartedNodes.SelectMany(node => node.Node.Alarms).Subscribe(alarms.AddRange);
         cluster.Advance(2);
 
         var deposits = Enumerable.Range(0, Deposits).Select(_ => cluster[1].ProposeAsync(("ada", 1))).ToList();
@@ -202,7 +202,7 @@ public sealed class StateIntegrityTests
     private sealed record Account(Map<OrdStringOrdinal, string, long> Pots);
 
     private sealed class Bank<TState>(TState initial, Func<TState, string, int, TState> deposit, JsonSerializerOptions? options = null)
-        : JsonStateMachine<TState, (string Name, int Amount), long?>(options)
+        : PlainStateMachine<TState, (string Name, int Amount), long?>(options)
     {
         public long? Result { get; init; }
 

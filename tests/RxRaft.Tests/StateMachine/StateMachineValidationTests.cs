@@ -11,7 +11,7 @@ public sealed class StateMachineValidationTests
     public void Node_does_not_start_if_the_initial_state_cannot_be_written_and_read(string initialState, bool cannotRead, string reason)
     {
         var (id, cluster) = (new NodeId(1), ClusterConfiguration.Of(1));
-        var stateMachine = new ListStateMachine { InitialState = Array(initialState), CannotReadSnapshots = cannotRead };
+        var stateMachine = new ListStateMachine { First = Array(initialState), CannotReadSnapshots = cannotRead };
 
         var failure = Assert.Throws<ArgumentException>("stateMachine", () =>
             RaftNode.Start(new()
@@ -34,23 +34,24 @@ public sealed class StateMachineValidationTests
     {
         var program = new DelegateStateMachine<ImmutableList<int>, int>(() => [1, 2], (state, _) => state);
 
-        Assert.Equal([1, 2], new RestartableNode().Start(program).ReadStale().State);
+        Assert.Equal([1, 2], new RestartableNode().Start(program).LatestState.State);
     }
 
     [Fact]
-    public void Node_does_not_start_if_a_type_of_command_is_not_listed() => Assert.Contains(
+    public void Node_does_not_start_if_a_type_within_a_command_is_not_listed() => Assert.Contains(
         """add [JsonDerivedType(typeof(Refund), "Refund")] to Payment""", GetRefusal<int, Payment>(() => 0), StringComparison.Ordinal);
 
     [Fact]
-    public void Node_does_not_start_if_a_command_derives_from_a_class_without_any_list() =>
-        Assert.Matches("command can have the type Reply, which is not listed", GetRefusal<int, Note>(() => 0));
+    public void Command_that_derives_from_another_needs_its_own_name() => Assert.Contains(
+        """Reply has no stored name: add [RaftCommand("reply")]""", Assert.Throws<InvalidOperationException>(() => new Notes()).Message,
+        StringComparison.Ordinal);
 
     [Fact]
     public void Node_does_not_start_if_a_type_within_the_state_is_not_listed() =>
         Assert.Matches("state.Item1 can have the type Refund", GetRefusal<(Payment?, int), int>(() => default));
 
-    private static string GetRefusal<TState, TCommand>(Func<TState> initial) => Assert.Throws<ArgumentException>(
-        () => new RestartableNode().Start(new DelegateStateMachine<TState, TCommand>(initial, (state, _) => state))).Message;
+    private static string GetRefusal<TState, TValue>(Func<TState> initial) => Assert.Throws<ArgumentException>(
+        () => new RestartableNode().StartAll(new ConstantStateMachine<TState, TValue, int>(initial))).Message;
 
     [JsonDerivedType(typeof(Pay), "pay")]
     private abstract record Payment;
@@ -59,7 +60,18 @@ public sealed class StateMachineValidationTests
 
     private sealed record Refund : Payment;
 
-    private record Note;
+    private sealed record Notebook;
+
+    [RaftCommand("note")]
+    private record Note : ICommand<Notebook, int>
+    {
+        public (Notebook, int) Apply(Notebook state, ApplyContext context) => (state, 0);
+    }
 
     private sealed record Reply : Note;
+
+    private sealed class Notes : RaftStateMachine<Notebook>
+    {
+        public override Notebook InitialState => new();
+    }
 }

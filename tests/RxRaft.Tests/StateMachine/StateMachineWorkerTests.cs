@@ -143,9 +143,9 @@ public sealed class StateMachineWorkerTests
     private void AddClients(params ulong[] sequences)
     {
         foreach (var sequence in sequences)
-            _ = requests.Add<int>(new(Session, sequence)).Task.ContinueWith(
+            _ = requests.Add<RaftResult>(new(Session, sequence)).Task.ContinueWith(
                 outcome => events.Add($"client {sequence}: "
-                    + (outcome.Result is RequestOutcome<int>.Applied(var result) ? $"{result}" : outcome.Result.GetType().Name)),
+                    + (outcome.Result is RequestOutcome<RaftResult>.Applied(var result) ? $"{result}" : outcome.Result.GetType().Name)),
                 TaskContinuationOptions.ExecuteSynchronously);
     }
 

@@ -12,7 +12,7 @@ public sealed class StreamedSnapshotTests
     private static readonly ImmutableDictionary<string, string> State =
         Enumerable.Range(0, 500).ToImmutableDictionary(i => $"key {i}", i => new string((char)('a' + i % 26), 10_000 + i));
 
-    private static readonly ReplicatedState<ImmutableDictionary<string, string>, int> Replica =
+    private static readonly ReplicatedState<ImmutableDictionary<string, string>, RaftResult> Replica =
         ReplicatedState.CreateInitial(new Texts()) with { State = State };
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class StreamedSnapshotTests
         Assert.ThrowsAny<JsonException>(() => new Texts().StateSerializer.DeserializeSequence(stream.AsLazySequence()));
     }
 
-    private sealed class Texts : JsonStateMachine<ImmutableDictionary<string, string>, string, int>
+    private sealed class Texts : PlainStateMachine<ImmutableDictionary<string, string>, string, int>
     {
         public override ImmutableDictionary<string, string> InitialState => ImmutableDictionary<string, string>.Empty;
 

@@ -52,7 +52,7 @@ public sealed class UpgradeDryRunsTests : IDisposable
 
         // The second result is that of its late return. A second run would have given a third.
         Assert.Equal([1ul, 1ul], results.Select(result => result.Index.Value));
-        Assert.Equal("UpgradeState of the part 'notes' to level 2 has not returned for 60 s", (string)results[0].Problem);
+        Assert.Equal("UpgradeState of the state machine 'notes' to level 2 has not returned for 60 s", (string)results[0].Problem);
     }
 
     [Fact]

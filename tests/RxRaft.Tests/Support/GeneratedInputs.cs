@@ -41,7 +41,7 @@ internal static class GeneratedInputs
         Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, (index, schema, value) =>
             (Input)new Input.DigestComputed(new StateDigest(index, schema, value))),
         Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, Gen.ULong, (index, schema, value, data) =>
-            (Input)new Input.ReplayDigestComputed(new(new(new(1), index), Seq1(new PartDigest("locks", schema, value, data))))),
+            (Input)new Input.ReplayDigestComputed(new(new(new(1), index), Seq1(new StateMachineDigest("locks", schema, value, data))))),
         Gen.Select(Gen.Enum<StateMachineLoad>(), Gen.Bool, Gen.ULong, (load, isSaturated, index) =>
             (Input)new Input.StateMachineMeasured(new(load, isSaturated, isSaturated ? None : Some(new StalledWork(new(index), "work"))))),
         Gen.String[Gen.Char.AlphaNumeric].Select(text => (Input)new Input.ObserverFailed("Role", text)),
@@ -52,7 +52,7 @@ internal static class GeneratedInputs
         Gen.Long.Select(ticks => (Input)new Input.WallClockChanged(new(ticks))),
         GeneratedMessages.Request.Select(request => (Input)new Input.FinishUpgrade(request)),
         Gen.Bool.Select(fails => (Input)new Input.UpgradeTried(new(7), TimeSpan.FromSeconds(2), fails ? Some("it throws") : None)),
-        Gen.OneOfConst(PartLevel.Main, "locks").Select(part => (Input)new Input.PartRequested(part)),
+        Gen.OneOfConst(StateMachineLevel.Main, "locks").Select(name => (Input)new Input.StateMachineRequested(name)),
         Gen.Const((Input)new Input.LeaderWorkChanged(TimeSpan.FromSeconds(5))),
         Gen.Const((Input)new Input.ProbeStorage()),
         Gen.Const((Input)new Input.DamageChanged(new((LogPosition.Zero, "a problem"), None))),
@@ -61,7 +61,7 @@ internal static class GeneratedInputs
             (Input)new Input.TimersDue(term, index, toSeq(commands).Map(command => new Proposal(command)).Strict())),
         Gen.Bool.Select(exists => (Input)new Input.AlarmChanged(AlarmKind.TimerStuck, exists ? "a problem" : None)),
         Gen.Enum<DiskSpace>().Select(space => (Input)new Input.DiskSpaceChanged(space)),
-        Gen.Long.Select(bytes => (Input)new Input.StateSizesChanged(new(Seq1(new PartSize("orders", bytes)), Limit: 100))),
+        Gen.Long.Select(bytes => (Input)new Input.StateSizesChanged(new(Seq1(new StateMachineSize("orders", bytes)), Limit: 100))),
         GeneratedMessages.Request.Select(request => (Input)new Input.AdmitCommands(request, TimeSpan.FromMinutes(1))),
         Gen.Select(Gen.Bool, Gen.Bool, (isStored, isAwaited) => (Input)new Input.SnapshotChunkEnded(isStored, isAwaited)),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),

@@ -40,7 +40,7 @@ internal static class ListNodes
         return cluster;
     }
 
-    extension(RaftNode<Arr<string>, string, int> node)
+    extension(PlainNode<Arr<string>, string, int> node)
     {
         public string[] AppliedCommands => [.. node.LatestState.State];
     }
@@ -65,7 +65,7 @@ internal static class ListNodes
         {
             var log = cluster.Cluster.GetDurableState(node).Log;
             var commands = log.EntriesAfter(log.Base.Index).Select(entry => entry.Payload).OfType<Payload.Command>();
-            return [.. commands.Select(command => ListStateMachine.Instance.CommandSerializer.Deserialize(command.Bytes)).Distinct()];
+            return [.. commands.Select(command => ListStateMachine.Instance.CommandFormat.Deserialize(command.Bytes)).Distinct()];
         }
     }
 }

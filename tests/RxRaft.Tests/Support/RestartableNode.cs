@@ -12,7 +12,10 @@ internal sealed class RestartableNode(bool checksDeterminism = false)
     private readonly InMemoryStorage storage = new();
     private RaftNode? node;
 
-    public RaftNode<TState, TCommand, TResult> Start<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine)
+    public PlainNode<TState, TCommand, TResult> Start<TState, TCommand, TResult>(
+        PlainStateMachine<TState, TCommand, TResult> stateMachine) => new(StartAll(stateMachine));
+
+    public RaftNode StartAll(params RaftStateMachine[] stateMachines)
     {
         node?.StopImmediately();
         var cluster = ClusterConfiguration.Of(1);
@@ -25,7 +28,7 @@ internal sealed class RestartableNode(bool checksDeterminism = false)
             Protocol = NodeHarness.SeededSettings,
             Scheduler = scheduler,
             CheckDeterminism = checksDeterminism,
-        }, stateMachine);
+        }, stateMachines);
         node = started;
         Run();
         return started;
@@ -49,11 +52,11 @@ internal sealed class RestartableNode(bool checksDeterminism = false)
 /// <summary>A state machine that is made of functions. All its results are 0.</summary>
 internal sealed class DelegateStateMachine<TState, TCommand>(
     Func<TState> initial, Func<TState, TCommand, TState> apply, JsonSerializerOptions? options = null)
-    : JsonStateMachine<TState, TCommand, int>(options)
+    : PlainStateMachine<TState, TCommand, int>(options)
 {
     public bool IsMutable { get; init; }
 
-    public Func<TState, Option<Timer<TCommand>>> NextTimer { get; init; } = _ => None;
+    public Func<TState, (TimeSpan Due, TCommand Command)?> NextTimer { get; init; } = _ => null;
 
     /// <summary>Null for a program of level 1.</summary>
     public Func<TState, TState>? Upgrade { get; init; }
@@ -66,7 +69,7 @@ internal sealed class DelegateStateMachine<TState, TCommand>(
 
     public override (TState State, int Result) Apply(TState state, TCommand command, ApplyContext context) => (apply(state, command), 0);
 
-    public override Option<Timer<TCommand>> GetNextTimer(TState state) => NextTimer(state);
+    public override RaftTimer<TState>? GetNextTimer(TState state) => NextTimer(state) is var (due, command) ? At(due, command) : null;
 
     public override TState UpgradeState(TState state, int featureLevel) => Upgrade!(state);
 }

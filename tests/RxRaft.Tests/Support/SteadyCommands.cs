@@ -7,7 +7,7 @@ namespace RxRaft.Tests;
 internal sealed class SteadyCommands(ITransport transport, IStorage storage) : IAsyncDisposable
 {
     private readonly CancellationTokenSource timeout = new(TimeSpan.FromMinutes(1));
-    private readonly RaftNode<Arr<string>, string, int> node = RaftNode.Start(new()
+    private readonly PlainNode<Arr<string>, string, int> node = new(RaftNode.Start(new()
     {
         Id = transport.NodeId,
         InitialConfiguration = ClusterConfiguration.Of(1),
@@ -15,13 +15,13 @@ internal sealed class SteadyCommands(ITransport transport, IStorage storage) : I
         Storage = storage,
         Protocol = ProtocolOptions.Paper,
         RequestTimeout = Timeout.InfiniteTimeSpan,
-    }, ListStateMachine.Instance);
+    }, ListStateMachine.Instance));
 
     public Task ExpectNoAlarm(AlarmKind kind) => ExpectAfterEachCommand(kind, isRaised: false);
 
     public async Task ExpectLastingAlarm(AlarmKind kind)
     {
-        while (!node.State.HasAlarm(kind)) await node.ProposeAsync("a", timeout.Token);
+        while (!node.Node.State.HasAlarm(kind)) await node.ProposeAsync("a", timeout.Token);
         await ExpectAfterEachCommand(kind, isRaised: true);
     }
 
@@ -36,7 +36,7 @@ internal sealed class SteadyCommands(ITransport transport, IStorage storage) : I
         for (var i = 0; i < 50; i++)
         {
             await node.ProposeAsync("a", timeout.Token);
-            Assert.Equal(isRaised, node.State.HasAlarm(kind));
+            Assert.Equal(isRaised, node.Node.State.HasAlarm(kind));
         }
     }
 }

@@ -23,10 +23,13 @@ public sealed class AddCommandTests(SingleReplica fixture) : IClassFixture<Singl
         var attempts = 0;
         await using var app = WebApplication.Create(
             ["Urls=http://127.0.0.1:0", "hostBuilder:reloadConfigOnChange=false", "Logging:Console:LogLevel:Default=None"]);
-        app.MapGet("/raft", () => status with { Members = [new()
+        app.MapGet("/raft", () => status with
+        {
+            Members = [new()
         {
             Id = 4, Address = "db-4:7000", IsVoter = false, Lag = lag, LastContactSeconds = silence, Node = hasReport ? status.Node : null,
-        }] });
+        }]
+        });
         app.MapPut("/raft/members/4", () => attempts++ == 0 ? refusal : Results.Json(status));
         await app.StartAsync();
 
@@ -42,11 +45,14 @@ public sealed class AddCommandTests(SingleReplica fixture) : IClassFixture<Singl
         var attempts = 0;
         await using var app = WebApplication.Create(
             ["Urls=http://127.0.0.1:0", "hostBuilder:reloadConfigOnChange=false", "Logging:Console:LogLevel:Default=None"]);
-        app.MapGet("/raft", () => status with { Members = [new()
+        app.MapGet("/raft", () => status with
+        {
+            Members = [new()
         {
             Id = 4, Address = "db-4:7000", IsVoter = true, Lag = 0, LastContactSeconds = silence,
             Node = attempts++ == 0 ? null : status.Node,
-        }] });
+        }]
+        });
         await app.StartAsync();
 
         Assert.Contains(expected, $"{await ToolRun.Run("replace", "4", "--url", app.Urls.Single())}", StringComparison.Ordinal);

@@ -108,7 +108,7 @@ public sealed class CertsCommandTests : IAsyncLifetime
 
         var tls = Transport.TlsOptions.LoadPemFiles(GetPath("client-a.pem"), GetPath("client-a.key"), GetPath("ca.pem"));
         await using var client = RaftClient.Connect(
-            new() { Cluster = "flags", Addresses = ["localhost:1"], Tls = tls }, new FeatureFlags.Flags());
+            new() { Cluster = "flags", Addresses = ["localhost:1"], Tls = tls }, new FeatureFlags.FlagStore());
         Assert.Throws<ArgumentException>(
             () => Transport.TcpTransport.Start(new(new("flags"), new(1), FreePorts.GetEndPoint()) { Tls = tls }));
     }

@@ -67,12 +67,12 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     }
 
     [Fact]
-    public async Task Status_names_the_parts_and_their_tables_are_printed()
+    public async Task Status_names_the_state_machines_and_their_tables_are_printed()
     {
         (await Set("Colour=green")).Succeeds();
 
-        Assert.Contains("Part settings: feature level 1.", (await Run("status")).Lines);
-        Assert.Matches(@"settings: values\s+KEY +VALUE\s+Colour +green", (await Run("parts")).Output);
+        Assert.Contains("State machine settings: feature level 1.", (await Run("status")).Lines);
+        Assert.Matches(@"settings: values\s+KEY +VALUE\s+Colour +green", (await Run("tables")).Output);
     }
 
     [Fact]
@@ -81,12 +81,12 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     {
         await using var group = service.App.Services.GetRequiredService<RaftWorkers>().Join("g");
         await group.Members.FirstAsync(members => members.Count == 1).Timeout(TimeSpan.FromMinutes(1)).ObserveOn(TaskPoolScheduler.Default);
-        var row = Regex.Match((await Run("parts", "workers")).Output, @"(\S+/\d+) +00:\d\d:\d\d +(\S+)");
+        var row = Regex.Match((await Run("tables", "workers")).Output, @"(\S+/\d+) +00:\d\d:\d\d +(\S+)");
         Assert.Equal($"{Environment.MachineName}/{AppDomain.CurrentDomain.FriendlyName}/{Environment.ProcessId}", row.Groups[1].Value);
 
         (await Run("revoke", "workers", row.Groups[2].Value)).Succeeds("Revoked");
 
-        (await Run("parts", "workers")).Succeeds($"{row.Groups[2].Value} (revoked)");
+        (await Run("tables", "workers")).Succeeds($"{row.Groups[2].Value} (revoked)");
     }
 
     [Fact]
@@ -111,29 +111,29 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     }
 
     [Fact]
-    public async Task Wrong_part_or_lease_is_named()
+    public async Task Wrong_state_machine_or_lease_is_named()
     {
         var unknown = $"{Guid.Empty}/1";
 
         (await Run("revoke", "workers", unknown)).Fails(ExitCode.Refused, "has no lease");
-        (await Run("revoke", "settings", unknown)).Fails(ExitCode.Refused, "has no part 'settings' with leases");
-        (await Run("revoke", "workers", "invoices")).Fails(ExitCode.Usage, "a lease as the tables of the parts show it");
+        (await Run("revoke", "settings", unknown)).Fails(ExitCode.Refused, "has no state machine 'settings' with leases");
+        (await Run("revoke", "workers", "invoices")).Fails(ExitCode.Usage, "a lease as its tables show it");
     }
 
     [Fact]
     public async Task State_is_printed_whole()
     {
         var text = new string('x', 300_000);
-        await service.App.Services.GetRequiredService<IRaftClient<string, string, bool>>().ProposeAsync(text);
+        await service.App.Services.GetPlainClient<string, string, bool>().ProposeAsync(text);
 
         Assert.Equal(text, (await Run("state")).ReadJson<string>());
-        (await Run("state", "--part", "settings")).Succeeds("\"Revision\"");
-        (await Run("state", "--part", "locks")).Fails(ExitCode.Refused, "has no part 'locks'");
+        (await Run("state", "--state-machine", "settings")).Succeeds("\"Revision\"");
+        (await Run("state", "--state-machine", "locks")).Fails(ExitCode.Refused, "has no state machine 'locks'");
     }
 
     [Theory]
     [InlineData("state")]
-    [InlineData("parts")]
+    [InlineData("tables")]
     [InlineData("jobs"), InlineData("jobs history report"), InlineData("jobs run report"), InlineData("jobs pause report")]
     [InlineData("jobs resume report"), InlineData("jobs skip report 2027-01-01"), InlineData("jobs remove report")]
     [InlineData("settings get")]
@@ -188,7 +188,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         string[] settings = ["Cluster=data", "Id=1", $"Listen={address}", $"Peers:1={address}", "AllowInMemoryStorage=true", .. more];
         var builder = WebApplication.CreateEmptyBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
         builder.WebHost.UseKestrelCore().UseUrls($"http://{FreePorts.GetEndPoint()}");
-        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), new Text()).AddSettings()
+        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Text()).AddSettings()
             .AddJob<Report>("report", "0 3 29 2 *");
         builder.Services.AddOptions<Limits>().BindConfiguration("Limits");
         return builder;
@@ -238,7 +238,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         }
     }
 
-    private sealed class Text : JsonStateMachine<string, string, bool>
+    private sealed class Text : PlainStateMachine<string, string, bool>
     {
         public override string InitialState => "";
 

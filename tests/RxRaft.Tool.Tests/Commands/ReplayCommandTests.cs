@@ -24,7 +24,7 @@ public sealed class ReplayCommandTests : IDisposable
             new TestScheduler());
         cluster.Start();
         cluster.RunFor(TimeSpan.FromMilliseconds(200));
-        _ = cluster.GetNode<Arr<string>, string, int>(new NodeId(3)).ProposeAsync("a");
+        _ = cluster.GetPlainNode<Arr<string>, string, int>(new NodeId(3)).ProposeAsync("a");
         cluster.RunFor(TimeSpan.FromMilliseconds(200));
     }
 

@@ -59,10 +59,10 @@ public sealed class RunningClusterTests : IAsyncLifetime
     [Fact]
     public async Task Status_and_dashboard_show_the_clients_of_the_other_members_once()
     {
-        foreach (var id in new[] { S2, S3 }) Serve(new Flags(), id);
+        foreach (var id in new[] { S2, S3 }) replicas.GetNode(id).ServeClients(replicas.GetTransport(id));
         var options = new RaftClientOptions { Cluster = "flags", Addresses = [replicas.GetAddress(S2)] };
-        await using var first = RaftClient.Connect(options, new Flags());
-        await using var second = RaftClient.Connect(options, new Flags());
+        await using var first = RaftClient.Connect(options, new FlagStore());
+        await using var second = RaftClient.Connect(options, new FlagStore());
         await WaitUntil(() => replicas.GetTransport(S2).Clients.Count + replicas.GetTransport(S3).Clients.Count == 4);
 
         await WaitUntil(
@@ -71,9 +71,6 @@ public sealed class RunningClusterTests : IAsyncLifetime
             (await replicas.RunAt(S1, "status")).Output, $@"CLIENT +VERSION .*\n{ProgramVersion.Application} +\S+ +\S+ +1\.\.1 +2 +-"));
         await WaitUntil(async () => (await replicas.Http.GetStringAsync($"{replicas.GetUrl(S1)}/raft/dashboard"))
             .Contains("<td>1 to 1</td>", StringComparison.Ordinal));
-
-        void Serve<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> _, NodeId id) =>
-            ((RaftNode<TState, TCommand, TResult>)replicas.GetNode(id)).ServeClients(replicas.GetTransport(id));
     }
 
     [Fact]
@@ -152,7 +149,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
     {
         var (follower, file) = (replicas.Followers[0], replicas.GetPath("flags.backup"));
         await replicas.SetFlag(follower, "a");
-        (await replicas.RunAt(follower, "finish-upgrade")).Succeeds("All levels and parts of this release are active");
+        (await replicas.RunAt(follower, "finish-upgrade")).Succeeds("All levels and state machines of this release are active");
         (await replicas.RunAt(follower, "admit", "60")).Succeeds("All commands are admitted for 60 s");
         (await replicas.RunAt(follower, "start-outbox")).Succeeds("The outbox of flags is started");
         (await replicas.RunAt(follower, "snapshot")).Succeeds($"{follower} has a snapshot");

@@ -117,7 +117,7 @@ public sealed class SwarmCommandTests
     public void Liveness_failure_can_be_shrunk()
     {
         var seed = new SeedRange(1, 100).Seeds.First(candidate =>
-            new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
+            new WorkloadSwarm<StringMap>(Workloads.KeyValue)
             {
                 AlgorithmFactory = () => Defects.NeverDecreaseNextIndex,
             }.Run(candidate).Failure?.Property == SimulationFailure.Liveness);

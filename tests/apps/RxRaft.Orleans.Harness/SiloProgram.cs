@@ -36,7 +36,7 @@ internal static class SiloProgram
     }
 
     /// <summary>Adds a node if the process has an id, and otherwise a remote client.</summary>
-    public static RaftClusterBuilder AddCluster(HostApplicationBuilder builder) => builder.Configuration["Raft:Id"] is null
+    public static RaftBuilder AddCluster(HostApplicationBuilder builder) => builder.Configuration["Raft:Id"] is null
         ? builder.Services.AddRaftClient(builder.Configuration.GetSection("RaftClient"))
         : builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
 

@@ -1,3 +1,4 @@
+global using Accounts = System.Collections.Immutable.ImmutableDictionary<string, long>;
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -5,18 +6,22 @@ using LanguageExt;
 
 namespace RxRaft.Verification.Bank;
 
-internal sealed record Deposit(string Account, long Amount);
-
-internal sealed class Bank() : JsonStateMachine<ImmutableDictionary<string, long>, Deposit, long>(Contracts.Default.Options)
+[RaftCommand("deposit")]
+internal sealed record Deposit(string Account, long Amount) : ICommand<Accounts, long>
 {
-    public override ImmutableDictionary<string, long> InitialState => ImmutableDictionary<string, long>.Empty;
-
-    public override (ImmutableDictionary<string, long> State, long Result) Apply(
-        ImmutableDictionary<string, long> accounts, Deposit deposit, ApplyContext context)
+    public (Accounts, long) Apply(Accounts accounts, ApplyContext context)
     {
-        var balance = accounts.GetValueOrDefault(deposit.Account) + deposit.Amount;
-        return (accounts.SetItem(deposit.Account, balance), balance);
+        var balance = accounts.GetValueOrDefault(Account) + Amount;
+        return (accounts.SetItem(Account, balance), balance);
     }
+}
+
+internal sealed class Bank() : RaftStateMachine<Accounts>(Contracts.Default.Options)
+{
+    public static readonly RaftQuery<Accounts, string, long> BalanceOf =
+        new("balance", (accounts, name) => accounts.GetValueOrDefault(name));
+
+    public override Accounts InitialState => Accounts.Empty;
 }
 
 /// <summary>A state with the kinds of members that RxRaft restores or compares by reflection.</summary>
@@ -42,17 +47,26 @@ internal sealed class Forgetful
 }
 
 /// <summary>Keeps the state that it was given.</summary>
-internal sealed class Constant<T>(T initial, JsonSerializerOptions? options) : JsonStateMachine<T, long, long>(options)
+internal sealed class Constant<T>(T initial, JsonSerializerOptions? options) : RaftStateMachine<T>(options)
 {
     public override T InitialState => initial;
 
     public override bool AllowsMutableTypes => initial is Forgetful;
-
-    public override (T State, long Result) Apply(T state, long command, ApplyContext context) => (state, command);
 }
 
-[JsonSerializable(typeof(ImmutableDictionary<string, long>))]
+/// <summary>The command of each <see cref="Constant{T}"/>.</summary>
+[RaftCommand("touch")]
+internal sealed record Touch
+    : ITouch<Deposit>, ITouch<Mixture>, ITouch<Forgetful>, ITouch<ImmutableSortedSet<string>>, ITouch<ImmutableHashSet<string>>;
+
+internal interface ITouch<T> : ICommand<T, long>
+{
+    (T, long) ICommand<T, long>.Apply(T state, ApplyContext context) => (state, 0);
+}
+
+[JsonSerializable(typeof(Accounts))]
 [JsonSerializable(typeof(Deposit))]
+[JsonSerializable(typeof(Touch))]
 [JsonSerializable(typeof(Mixture))]
 [JsonSerializable(typeof(Forgetful))]
 [JsonSerializable(typeof(ImmutableSortedSet<string>))]

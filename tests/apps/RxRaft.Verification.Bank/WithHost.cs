@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Reactive.Linq;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,23 +13,21 @@ namespace RxRaft.Verification.Bank;
 /// <summary>Three hosts and a client over TCP: elections, snapshots, a lock, work, a restart, and a change of the members.</summary>
 internal static class WithHost
 {
-    private static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> BalanceOf =
-        new("balance", (accounts, name) => accounts.GetValueOrDefault(name));
-
     public static async Task RunAsync(string folder, string[] addresses)
     {
         var hosts = await Task.WhenAll(StartAsync(1), StartAsync(2), StartAsync(3));
-        await using (var client = RaftClient.Connect(
+        await using (var remote = RaftClient.Connect(
             new() { Cluster = "bank", Addresses = addresses, RequestTimeout = TimeSpan.FromMinutes(2) }, new Bank()))
         {
+            var client = remote.GetClient<Accounts>();
             Require(await client.ProposeAsync(new Deposit("ada", 100), "first") == 100, "a command of a client");
             foreach (var host in hosts)
             {
-                await GetNode(host).ProposeAsync(new Deposit("ada", 100));
+                await GetClient(host).ProposeAsync(new Deposit("ada", 100));
                 await RetryAsync(() => GetOperations(host).TakeSnapshotAsync());
             }
 
-            Require(await client.ReadAsync(BalanceOf, "ada") == 400, "a query of a client");
+            Require(await client.ReadAsync(Bank.BalanceOf.For("ada")) == 400, "a query of a client");
 
             await CoordinateAsync(hosts[0]);
 
@@ -40,7 +37,7 @@ internal static class WithHost
             var leader = Math.Max(0, Array.FindIndex(hosts, host => GetNode(host).Status.Role is NodeRole.Leader));
             await StopAsync(hosts[leader]);
             hosts[leader] = await StartAsync(leader + 1);
-            Require(await GetNode(hosts[leader]).ProposeAsync(new Deposit("ada", 100)) == 500, "a command after a restart of the leader");
+            Require(await GetClient(hosts[leader]).ProposeAsync(new Deposit("ada", 100)) == 500, "a command after a restart of the leader");
 
             await RetryAsync(() => GetOperations(hosts[0]).RemoveMemberAsync(new(3)));
             await GetNode(hosts[0]).Membership.FirstAsync(members => members.Members.Count == 2);
@@ -62,7 +59,7 @@ internal static class WithHost
                 "Storage:SegmentBytes=4096",
                 .. addresses.Select((address, position) => $"Peers:{position + 1}={address}"),
             ]);
-            builder.Services.AddRaft(builder.Configuration, new Bank()).ServeClients(BalanceOf).AddLeaderService<Idle>()
+            builder.Services.AddRaft(builder.Configuration).AddStateMachine(new Bank()).ServeClients().AddLeaderService<Idle>()
                 .AddLocks().AddJob<Tick>("tick", "* * * * * *");
             builder.Services.AddHealthChecks().AddRaft();
             var host = builder.Build();
@@ -111,8 +108,9 @@ internal static class WithHost
 
     private static RaftOperations GetOperations(IHost host) => host.Services.GetRequiredService<RaftOperations>();
 
-    private static RaftNode<ImmutableDictionary<string, long>, Deposit, long> GetNode(IHost host) =>
-        host.Services.GetRequiredService<RaftNode<ImmutableDictionary<string, long>, Deposit, long>>();
+    private static IRaftNode GetNode(IHost host) => host.Services.GetRequiredService<IRaftNode>();
+
+    private static IRaftClient<Accounts> GetClient(IHost host) => host.Services.GetRequiredService<IRaftClient<Accounts>>();
 
     private sealed class Tick : IScheduledJob
     {

@@ -15,7 +15,7 @@ internal static class WithoutHost
             using var storage = FileStorage.Open(Path.Combine(folder, "bank"), new("bank"), new(1));
             using var journal = Journal.Open(Path.Combine(folder, "journal"));
             await using var node = RaftNode.Start(CreateOptions(storage) with { Journal = journal }, new Bank());
-            Require(await node.ProposeAsync(new Deposit("ada", 100)) == balance, $"a balance of {balance}");
+            Require(await node.GetClient<Accounts>().ProposeAsync(new Deposit("ada", 100)) == balance, $"a balance of {balance}");
             await node.TakeSnapshotAsync();
         }
     }
@@ -36,8 +36,9 @@ internal static class WithoutHost
         {
             using var storage = FileStorage.Open(folder, new("mixture"), new(1));
             await using var node = RaftNode.Start(CreateOptions(storage) with { CheckDeterminism = true }, Keep(Mixture.Filled));
-            await node.ProposeAsync(1);
-            var mixture = await node.ReadAsync(state => state);
+            var client = node.GetClient<Mixture>();
+            await client.ProposeAsync(new Touch());
+            var mixture = await client.ReadStateAsync();
             Require(ReferenceEquals(mixture, Mixture.Filled) == (start == 0), "the state of the snapshot after a restart");
             Require(mixture.IgnoringCase.ContainsKey("ADA"), "the comparer of a dictionary");
             Require(mixture.BehindInterface is ImmutableList<int> and [2], "the class behind an interface");

@@ -48,7 +48,7 @@ internal sealed record MarkSent(string Key) : ICommand<LedgerState, Unit>
 }
 
 [JsonDerivedType(typeof(Overdrawn), "overdrawn")]
-internal sealed class Ledger(int version) : JsonStateMachine<LedgerState>(LedgerJson.Default.Options)
+internal sealed class Ledger(int version) : RaftStateMachine<LedgerState>(LedgerJson.Default.Options)
 {
     public static readonly RaftQuery<LedgerState, Outcomes, Outcomes> Echo = new("echo", (_, outcomes) => outcomes);
 
@@ -61,8 +61,8 @@ internal sealed class Ledger(int version) : JsonStateMachine<LedgerState>(Ledger
     public override LedgerState UpgradeState(LedgerState state, int featureLevel) =>
         state with { Summary = state.Summary with { Level = featureLevel } };
 
-    public override Option<Timer<ICommand<LedgerState>>> GetNextTimer(LedgerState state) =>
-        state.NextReport is { } due ? At(due, new Report(due)) : Prelude.None;
+    public override RaftTimer<LedgerState>? GetNextTimer(LedgerState state) =>
+        state.NextReport is { } due ? At(due, new Report(due)) : null;
 }
 
 [JsonSerializable(typeof(LedgerState))]

@@ -9,7 +9,7 @@ internal static class OldData
     /// <returns>The number of failed checks.</returns>
     public static int Check()
     {
-        bool[] results = [CanRead("""{"Name":"a"}"""u8), !CanRead("""{"Note":"a"}"""u8)];
+        bool[] results = [CanRead("""{"customer":{"Name":"a"}}"""u8), !CanRead("""{"customer":{"Note":"a"}}"""u8)];
         Console.WriteLine($"Old data may lack a nullable member: {results[0]}. It must have the others: {results[1]}");
         return results.Count(isRight => !isRight);
     }
@@ -26,15 +26,18 @@ internal static class OldData
         }
     }
 
-    private sealed class CustomerStateMachine() : JsonStateMachine<int, Customer, int>(CustomerJson.Default.Options)
+    private sealed class CustomerStateMachine() : RaftStateMachine<int>(CustomerJson.Default.Options)
     {
         public override int InitialState => 0;
-
-        public override (int State, int Result) Apply(int state, Customer command, ApplyContext context) => (state, 0);
     }
 }
 
-internal sealed record Customer(string Name, string? Note);
+[RaftCommand("customer")]
+internal sealed record Customer(string Name, string? Note) : ICommand<int, int>
+{
+    public (int, int) Apply(int state, ApplyContext context) => (state, 0);
+}
 
+[JsonSerializable(typeof(int))]
 [JsonSerializable(typeof(Customer))]
 internal sealed partial class CustomerJson : JsonSerializerContext;

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Options;
 using RxRaft.DistributedLock;
 using RxRaft.Protocol;
 using Client = RxRaft.IRaftClient<RxRaft.Verification.Native.LedgerState>;
-using Node = RxRaft.RaftNode<RxRaft.Verification.Native.LedgerState>;
 
 namespace RxRaft.Verification.Native;
 
@@ -26,13 +25,13 @@ internal static class Program
         if (isNode)
         {
             builder.UseRaftEarlyStart();
-            builder.Services.AddRaft(section, ledger).ServeClients(Ledger.GetSummary, Ledger.Echo).AddLeaderService<LeaderWork>()
-                .AddOutbox<Booking, ReportSender>(state => state.Reports, key => new MarkSent(key))
+            builder.Services.AddRaft(section).ServeClients().AddLeaderService<LeaderWork>()
+                .AddStateMachine(ledger, main => main.AddOutbox<Booking, ReportSender>(state => state.Reports, key => new MarkSent(key)))
                 .AddLocks().AddWorkers().AddSettings().AddJob<Closing>($"closing-{section["Id"]}", "* * * * * *");
         }
         else
         {
-            builder.Services.AddRaftClient(section, ledger).AddLocks().AddWorkers().AddSettings();
+            builder.Services.AddRaftClient(section).AddStateMachine(ledger).AddLocks().AddWorkers().AddSettings();
         }
 
         builder.Services.AddHostedService<Indexer>();
@@ -59,7 +58,7 @@ internal static class Program
         app.MapGet("/live", () => RuntimeFeature.IsDynamicCodeSupported ? "JIT" : "native");
         app.MapPost("/bookings", (Deposit deposit, string key, Client client) => client.ProposeAsync(deposit, key));
         app.MapPost("/reports", (string key, Client client) => client.ProposeAsync(new Report("request"), key));
-        app.MapGet("/echo", (int number, Client client) => client.ReadAsync(Ledger.Echo, Outcomes.Create(number)));
+        app.MapGet("/echo", (int number, Client client) => client.ReadAsync(Ledger.Echo.For(Outcomes.Create(number))));
         app.MapGet("/summary", (Client client) => client.ReadAsync(Ledger.GetSummary));
         app.MapGet("/observed", async (Client client) => (await client.Observe(Ledger.GetSummary, Ledger.GetSummary).FirstAsync()).Item2);
         app.MapGet("/limit", (IOptionsMonitor<OrderLimits> limits) => limits.CurrentValue.MaxItems);
@@ -73,16 +72,15 @@ internal static class Program
 
     private static void MapNode(WebApplication app)
     {
-        app.MapRaft(new() { OperatorPolicy = "operators", PartsPolicy = "operators" });
+        app.MapRaft(new() { OperatorPolicy = "operators", DataPolicy = "operators" });
         app.MapRaftDashboard();
-        app.MapGet("/bookings", (Node node) => node.ReadAsync(state => state.Bookings));
-        app.MapGet("/count", (Node node) => node.ReadAsync(state => state.Bookings.Count));
-        app.MapGet("/is-leader", (Node node) => node.Status.Role is NodeRole.Leader);
+        app.MapGet("/bookings", async (Client client) => (await client.ReadStateAsync()).Bookings);
+        app.MapGet("/count", async (Client client) => (await client.ReadStateAsync()).Bookings.Count);
+        app.MapGet("/is-leader", (IRaftNode node) => node.Status.Role is NodeRole.Leader);
         app.MapGet("/gauges", Gauges.Read);
 
         // A different schema raises no alarm, so only the protocol's state shows it.
-        app.MapGet("/digests", (Node node) =>
-            string.Join(' ', node.GetState().StateCheck.Digests.Values
+        app.MapGet("/digests", (IRaftNode node) => string.Join(' ', node.GetState().StateCheck.Digests.Values
             .Select(digest => $"{digest.Index}:{digest.Schema:x}:{digest.Value:x}")));
     }
 }

@@ -29,7 +29,7 @@ internal static class Refusals
         ];
         if (!RuntimeFeature.IsDynamicCodeSupported)
             results.AddRange(
-                IsRefused(Keep(ImmutableList<Unlisted>.Empty), "add [JsonSerializable(typeof(Unlisted))]"),
+                IsRefused(new WithUnlistedType(), "add [JsonSerializable(typeof(Unlisted))]"),
                 IsRefused(Keep(""), "add [JsonSerializable(typeof(Box<String>))]"),
                 IsRefused(Keep(Set<Rank>.Empty), "as in Set<OrdRank, Rank>"),
                 IsRefused(new WithAnonymousType(), "anonymous type"),
@@ -68,14 +68,19 @@ internal static class Refusals
         return isRefused;
     }
 
-    private class Constant<T>(Func<T> create, bool allowsMutableTypes = false)
-        : JsonStateMachine<Box<T>, string, int>(RefusalJson.Default.Options)
+    private class Constant<T>(Func<T> create, bool allowsMutableTypes = false) : RaftStateMachine<Box<T>>(RefusalJson.Default.Options)
     {
         public override Box<T> InitialState => new(create());
 
         public override bool AllowsMutableTypes => allowsMutableTypes;
+    }
 
-        public override (Box<T> State, int Result) Apply(Box<T> state, string command, ApplyContext context) => (state, 0);
+    /// <summary>The generator keeps all types that a state or a command declares, but it cannot see this one.</summary>
+    private sealed class WithUnlistedType() : Constant<(int, DateTime)>(() => default)
+    {
+        private readonly object compared = new Unlisted(1);
+
+        public override object GetComparedValue(Box<(int, DateTime)> state) => compared;
     }
 
     private sealed class WithAnonymousType() : Constant<(int, DateTime)>(() => default)
@@ -85,6 +90,18 @@ internal static class Refusals
 }
 
 internal sealed record Box<T>(T Value);
+
+/// <summary>The command of all these state machines, since each needs one.</summary>
+[RaftCommand("touch")]
+internal sealed record Touch : ITouch<ImmutableList<Counter>>, ITouch<ImmutableList<WithHiddenList>>, ITouch<Forgetful>,
+    ITouch<ImmutableList<WithPrivateInit>>, ITouch<ImmutableList<Animal>>, ITouch<ImmutableSortedSet<string>>,
+    ITouch<ImmutableSortedSet<Surname>>, ITouch<Map<string, string>>, ITouch<ImmutableHashSet<string>>, ITouch<(int, DateTime)>,
+    ITouch<string>, ITouch<Set<Rank>>, ITouch<int>;
+
+internal interface ITouch<T> : ICommand<Box<T>, int>
+{
+    (Box<T>, int) ICommand<Box<T>, int>.Apply(Box<T> state, ApplyContext context) => (state, 0);
+}
 
 internal sealed record Unlisted(int Number);
 
@@ -152,6 +169,7 @@ internal readonly record struct Surname(string Text) : IComparable<Surname>
 [JsonSerializable(typeof(Box<ImmutableList<Counter>>))]
 [JsonSerializable(typeof(Box<ImmutableList<WithHiddenList>>))]
 [JsonSerializable(typeof(Box<Forgetful>))]
+[JsonSerializable(typeof(Touch))]
 [JsonSerializable(typeof(Box<ImmutableList<Animal>>))]
 [JsonSerializable(typeof(Box<ImmutableSortedSet<string>>))]
 [JsonSerializable(typeof(Box<ImmutableSortedSet<Surname>>))]

@@ -22,7 +22,7 @@ internal static class Sizes
             empty with { Expression = [text] },
             empty with { Array = [.. new double[TextBytes / sizeof(double)]] },
             empty with { Memory = new int[TextBytes / sizeof(int)] },
-            new FeedItem<LedgerState, Deposit, int>.Applied(default, new Deposit(text, 1), 0),
+            new FeedItem<LedgerState>.Applied { Command = new Deposit(text, 1), Result = 0 },
             empty.Outcomes with { Fin = LanguageExt.Common.Error.New(text) },
             RaftResult.Create<Deposit, string>(text),
             new RequestOutcome<int>.Failed("", text),

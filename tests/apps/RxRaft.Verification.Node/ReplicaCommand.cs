@@ -37,18 +37,19 @@ internal static class ReplicaCommand
             },
             new JobList());
 
-        if (await node.ReadAsync(jobs => jobs.IsEmpty))
+        var jobs = node.GetClient<Jobs>();
+        if ((await jobs.ReadStateAsync()).IsEmpty)
         {
             // Only a culture finds the two spellings of é equal.
-            foreach (var name in (string[])["Backup", "archive", "zip", "\u00E9", "e\u0301"]) await node.ProposeAsync(CreateCommand(name));
+            foreach (var name in (string[])["Backup", "archive", "zip", "\u00E9", "e\u0301"]) await jobs.ProposeAsync(CreateCommand(name));
             var outcome = await node.Operators.TryTakeSnapshot();
             if (outcome is not RequestOutcome.Done) throw new InvalidOperationException($"{outcome}");
-            foreach (var name in (string[])["tidy", "Index", "index"]) await node.ProposeAsync(CreateCommand(name));
+            foreach (var name in (string[])["tidy", "Index", "index"]) await jobs.ProposeAsync(CreateCommand(name));
         }
 
         var offset = TimeZoneInfo.Local.GetUtcOffset(DateTime.UnixEpoch).Hours;
         Console.WriteLine(FormattableString.Invariant($"{string.Join(' ', "z t a B".Split().Order())}, UTC{offset:+0;-0}"));
-        foreach (var (name, job) in await node.ReadAsync(jobs => jobs))
+        foreach (var (name, job) in await jobs.ReadStateAsync())
             Console.WriteLine($"{name} {job.Due.Ticks} {job.Due.Kind} {job.Tags.Contains("INDEX")} {string.Join(',', job.Tags)}");
     }
 
@@ -56,13 +57,15 @@ internal static class ReplicaCommand
 
     internal sealed record Job(DateTime Due, IReadOnlySet<string> Tags);
 
-    private sealed record AddJob(string Name, DateTime Due, SortedSet<string> Tags);
+    [RaftCommand("add")]
+    private sealed record AddJob(string Name, DateTime Due, SortedSet<string> Tags) : ICommand<Jobs, int>
+    {
+        public (Jobs, int) Apply(Jobs jobs, ApplyContext context) =>
+            (jobs.Add(Name, new(Due, Tags.Take(2).ToImmutableSortedSet(StringComparer.OrdinalIgnoreCase))), jobs.Count);
+    }
 
-    private sealed class JobList : JsonStateMachine<Jobs, AddJob, int>
+    private sealed class JobList : RaftStateMachine<Jobs>
     {
         public override Jobs InitialState => Jobs.Empty.WithComparers(StringComparer.Ordinal);
-
-        public override (Jobs State, int Result) Apply(Jobs jobs, AddJob add, ApplyContext context) =>
-            (jobs.Add(add.Name, new(add.Due, add.Tags.Take(2).ToImmutableSortedSet(StringComparer.OrdinalIgnoreCase))), jobs.Count);
     }
 }

@@ -1,50 +1,57 @@
-using System.Collections.Immutable;
-using System.Text.Json.Serialization;
+global using Bookings = System.Collections.Immutable.ImmutableList<RxRaft.Verification.Service.Booking>;
 
 namespace RxRaft.Verification.Service;
 
 internal sealed record Booking(string Id, long Cents);
 
-/// <summary>Version 1: a list of deposits. The result of a command is the position of its booking, from 0.</summary>
+/// <summary>A list of bookings. The result of a command is the position of its booking, from 0.</summary>
 /// <remarks>A ledger does not look for duplicates, so that a command that is applied twice shows.</remarks>
-internal sealed class LedgerV1(Action beforeApply) : JsonStateMachine<ImmutableList<Booking>, LedgerV1.Command, int>
+internal abstract class Ledger(Action beforeApply, params Type[] commands) : RaftStateMachine<Bookings>(commandTypes: commands)
 {
-    [JsonDerivedType(typeof(Deposit), "deposit")]
-    public abstract record Command;
+    public override Bookings InitialState => [];
 
-    public sealed record Deposit(string Id, long Euros) : Command;
+    /// <summary>Creates the command with this stored name.</summary>
+    public abstract ICommand<Bookings, int> CreateCommand(string name, string id, long euros);
 
-    public override ImmutableList<Booking> InitialState => [];
-
-    public override (ImmutableList<Booking> State, int Result) Apply(ImmutableList<Booking> state, Command command, ApplyContext context)
+    public override (Bookings State, TResult Result) Apply<TResult>(
+        Bookings state, ICommand<Bookings, TResult> command, ApplyContext context)
     {
         beforeApply();
-        var (id, euros) = (Deposit)command;
-        return (state.Add(new(id, checked(euros * 100))), state.Count);
+        return base.Apply(state, command, context);
+    }
+}
+
+/// <summary>Version 1 has only deposits.</summary>
+internal sealed class LedgerV1(Action beforeApply) : Ledger(beforeApply, typeof(Deposit))
+{
+    public override ICommand<Bookings, int> CreateCommand(string name, string id, long euros) =>
+        name == "deposit" ? new Deposit(id, euros) : throw new BadHttpRequestException($"Version 1 has no command '{name}'");
+
+    [RaftCommand("deposit")]
+    private sealed record Deposit(string Id, long Euros) : ICommand<Bookings, int>
+    {
+        public (Bookings, int) Apply(Bookings state, ApplyContext context) => (state.Add(new(Id, checked(Euros * 100))), state.Count);
     }
 }
 
 /// <summary>Version 2 has a command that version 1 cannot read, and a changed rule: a deposit costs one cent.</summary>
-internal sealed class LedgerV2(Action beforeApply) : JsonStateMachine<ImmutableList<Booking>, LedgerV2.Command, int>
+internal sealed class LedgerV2(Action beforeApply) : Ledger(beforeApply, typeof(Deposit), typeof(Withdrawal))
 {
-    [JsonDerivedType(typeof(Deposit), "deposit")]
-    [JsonDerivedType(typeof(Withdrawal), "withdrawal")]
-    public abstract record Command(string Id, long Euros);
-
-    public sealed record Deposit(string Id, long Euros) : Command(Id, Euros);
-
-    public sealed record Withdrawal(string Id, long Euros) : Command(Id, Euros);
-
-    public override ImmutableList<Booking> InitialState => [];
-
     public override int MaxFeatureLevel => 2;
 
-    public override int GetFeatureLevel(Command command) => command is Withdrawal ? 2 : 1;
+    public override ICommand<Bookings, int> CreateCommand(string name, string id, long euros) =>
+        name == "deposit" ? new Deposit(id, euros) : new Withdrawal(id, euros);
 
-    public override (ImmutableList<Booking> State, int Result) Apply(ImmutableList<Booking> state, Command command, ApplyContext context)
+    [RaftCommand("deposit")]
+    private sealed record Deposit(string Id, long Euros) : ICommand<Bookings, int>
     {
-        beforeApply();
-        var (cents, fee) = (checked(command.Euros * 100), context.FeatureLevel >= 2 ? 1 : 0);
-        return (state.Add(new(command.Id, command is Withdrawal ? -cents : cents - fee)), state.Count);
+        public (Bookings, int) Apply(Bookings state, ApplyContext context) =>
+            (state.Add(new(Id, checked(Euros * 100) - (context.FeatureLevel >= 2 ? 1 : 0))), state.Count);
+    }
+
+    [RaftCommand("withdrawal", FeatureLevel = 2)]
+    private sealed record Withdrawal(string Id, long Euros) : ICommand<Bookings, int>
+    {
+        public (Bookings, int) Apply(Bookings state, ApplyContext context) => (state.Add(new(Id, -checked(Euros * 100))), state.Count);
     }
 }

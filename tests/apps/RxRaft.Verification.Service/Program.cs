@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace RxRaft.Verification.Service;
 
 /// <summary>As <c>--Version</c> selects: a ledger, a <see cref="Worker"/>, <see cref="Singletons"/> or a <see cref="Silo"/>.</summary>
@@ -38,19 +36,19 @@ internal static class Program
         return app.RunAsync();
     }
 
-    private static WebApplication Build<TCommand>(
-        WebApplicationBuilder builder, IStateMachine<ImmutableList<Booking>, TCommand, int> ledger)
+    private static WebApplication Build(WebApplicationBuilder builder, Ledger ledger)
     {
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), ledger);
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(ledger);
         builder.Services.AddHealthChecks().AddRaftLiveness().AddRaftReadiness();
 
         var app = builder.Build();
-        app.MapPost("/bookings", async (HttpRequest request, string key) =>     // a parameter of type TCommand crashes an analyzer
-            await AnswerAsync(GetNode().ProposeAsync((await request.ReadFromJsonAsync<TCommand>())!, key)));
-        app.MapGet("/bookings", () => AnswerAsync(GetNode().ReadAsync(bookings => bookings)));
-        app.MapGet("/count", () => AnswerAsync(GetNode().ReadAsync(bookings => bookings.Count)));
-        app.MapGet("/stale-count", () => GetNode().ReadStale().State.Count);
-        app.MapGet("/is-leader", () => GetNode().Status.Role is NodeRole.Leader);
+        var client = app.Services.GetRequiredService<IRaftClient<Bookings>>();
+        app.MapPost("/bookings", (BookingRequest request, string key) =>
+            AnswerAsync(() => client.ProposeAsync(ledger.CreateCommand(request.Type, request.Id, request.Euros), key)));
+        app.MapGet("/bookings", () => AnswerAsync(() => client.ReadStateAsync()));
+        app.MapGet("/count", () => AnswerAsync(async () => (await client.ReadStateAsync()).Count));
+        app.MapGet("/stale-count", async () => (await client.ReadStaleStateAsync()).State.Count);
+        app.MapGet("/is-leader", (IRaftNode node) => node.Status.Role is NodeRole.Leader);
         app.MapGet("/events", async context =>
         {
             await context.Response.WriteAsync("data: open\n\n");
@@ -59,17 +57,14 @@ internal static class Program
         app.MapPost("/freeze", () => Thawed.Reset());
         app.MapPost("/thaw", () => Thawed.Set());
         return app;
-
-        RaftNode<ImmutableList<Booking>, TCommand, int> GetNode() =>
-            app.Services.GetRequiredService<RaftNode<ImmutableList<Booking>, TCommand, int>>();
     }
 
     /// <summary>After status 503 a client repeats its request at another node, with the same key.</summary>
-    private static async Task<IResult> AnswerAsync<T>(Task<T> request)
+    private static async Task<IResult> AnswerAsync<T>(Func<Task<T>> request)
     {
         try
         {
-            return Results.Json(await request);
+            return Results.Json(await request());
         }
         catch (CommandFailedException failure)
         {
@@ -80,4 +75,6 @@ internal static class Program
             return Results.Text(failure.Message, statusCode: StatusCodes.Status503ServiceUnavailable);
         }
     }
+
+    private sealed record BookingRequest(string Type, string Id, long Euros);
 }

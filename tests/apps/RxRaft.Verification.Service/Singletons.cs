@@ -21,12 +21,12 @@ internal static class Singletons
         else builder.Services.AddRaft(section).AddWorkers();
 
         var app = builder.Build();
-        app.MapGet("/is-leader", () => app.Services.GetRequiredService<RaftNode>().Status.Role is NodeRole.Leader);
+        app.MapGet("/is-leader", () => app.Services.GetRequiredService<IRaftNode>().Status.Role is NodeRole.Leader);
         app.MapPost("/obstruct", ObstructExit);
         return app;
     }
 
-    private static void AddServices(RaftClusterBuilder cluster, IConfiguration configuration)
+    private static void AddServices(RaftBuilder cluster, IConfiguration configuration)
     {
         cluster.Services.AddSingleton<Recorder>().AddSingleton<Connection>().AddSingleton(Channel.CreateUnbounded<int>());
         var choice = configuration.GetValue(nameof(OnLeaseLost), OnLeaseLost.Exit);

@@ -2,7 +2,6 @@ using System.Globalization;
 using Microsoft.Extensions.Options;
 using RxRaft.Coordination;
 using RxRaft.DistributedLock;
-using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Service;
 
@@ -14,18 +13,22 @@ internal sealed class CounterOptions
     public long Copy { get; set; }
 }
 
-/// <summary>Takes at least 1 ms for a command, so that a burst is a backlog of many seconds.</summary>
-internal sealed class SlowCounter : JsonStateMachine<long, int, long>
+/// <summary>Takes at least 1 ms, so that a burst is a backlog of many seconds.</summary>
+[RaftCommand("increment")]
+internal sealed record SlowIncrement : ICommand<long, long>
 {
     private static readonly ManualResetEvent Never = new(initialState: false);
 
-    public override long InitialState => 0;
-
-    public override (long State, long Result) Apply(long state, int command, ApplyContext context)
+    public (long, long) Apply(long count, ApplyContext context)
     {
         Never.WaitOne(millisecondsTimeout: 1);
-        return (state + command, state + command);
+        return (count + 1, count + 1);
     }
+}
+
+internal sealed class SlowCounter : RaftStateMachine<long>
+{
+    public override long InitialState => 0;
 }
 
 /// <summary>Works on partitions, takes a lock and reads settings, at a node or in a client. Sends all of that to a store.</summary>
@@ -47,19 +50,17 @@ internal sealed class Worker(
     {
         var section = builder.Configuration.GetSection("Raft");
         var leases = new LeaseOptions { Lifetime = builder.Configuration.GetValue<TimeSpan>("Lifetime") };
-        var cluster = section["Id"] is null
-            ? builder.Services.AddRaftClient(section, new SlowCounter())
-            : builder.Services.AddRaft(section, new SlowCounter()).ServeClients();
-        cluster.AddWorkers(leases).AddLocks(leases).AddSettings();
+        var cluster = section["Id"] is null ? builder.Services.AddRaftClient(section) : builder.Services.AddRaft(section).ServeClients();
+        cluster.AddStateMachine(new SlowCounter()).AddWorkers(leases).AddLocks(leases).AddSettings();
         builder.Services.AddHostedService<Worker>().AddOptions<CounterOptions>().BindConfiguration("Counter");
-        if (cluster is RaftBuilder) builder.UseRaftEarlyStart();
+        if (cluster.IsNode) builder.UseRaftEarlyStart();
 
         var app = builder.Build();
         app.UseRaftProblems();
-        app.MapGet("/is-leader", () => app.Services.GetRequiredService<RaftNode>().Status.Role is NodeRole.Leader);
+        app.MapGet("/is-leader", () => app.Services.GetRequiredService<IRaftNode>().Status.Role is NodeRole.Leader);
         app.MapPost("/counter", IncrementAsync);
         app.MapPost("/unhealthy", (bool value) => isUnhealthy = value);
-        app.MapPost("/burst", (int count, IRaftClient<long, int, long> counter) => { burst = SendBurstAsync(counter, count); });
+        app.MapPost("/burst", (int count, IRaftClient<long> counter) => { burst = SendBurstAsync(counter, count); });
         app.MapGet("/burst", async () => burst.IsCompleted ? Results.Text($"{await burst}") : Results.Accepted());
         return app;
     }
@@ -90,10 +91,10 @@ internal sealed class Worker(
     }
 
     /// <returns>The number of commands with a result. The others have timed out, since they all wait at once.</returns>
-    private static async Task<int> SendBurstAsync(IRaftClient<long, int, long> counter, int count)
+    private static async Task<int> SendBurstAsync(IRaftClient<long> counter, int count)
     {
         await Task.Yield();
-        var commands = Enumerable.Range(0, count).Select(_ => counter.ProposeAsync(1)).ToList<Task>();
+        var commands = Enumerable.Range(0, count).Select(_ => counter.ProposeAsync(new SlowIncrement())).ToList<Task>();
         await Task.WhenAll(commands).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return commands.Count(command => command.IsCompletedSuccessfully);
     }

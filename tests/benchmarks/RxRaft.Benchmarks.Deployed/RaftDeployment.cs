@@ -9,16 +9,16 @@ namespace RxRaft.Benchmarks.Deployed;
 /// <param name="nativeServer">The program RxRaft.Benchmarks.Native; null to run this program as the server.</param>
 internal sealed class RaftDeployment(string? nativeServer) : Deployment
 {
-    private readonly List<RaftClient<Values, Put, int>> clients = [];
+    private readonly List<RaftClient> clients = [];
 
-    public override Task WriteAsync(Put put) => clients[0].ProposeAsync(put);
+    public override Task WriteAsync(Put put) => clients[0].GetClient<Values>().ProposeAsync(put);
 
     public override async Task AddSubscribersAsync(int count)
     {
         for (var i = 0; i < count; i++)
         {
             await ConnectAsync();
-            await clients[^1].ObserveChanges().Publish().AutoConnect().FirstAsync();       // the subscription ends with its client
+            await clients[^1].GetClient<Values>().ObserveFeed().Publish().AutoConnect().FirstAsync();     // it ends with its client
         }
     }
 

@@ -276,8 +276,13 @@ internal static class JobReducer
         ? job
         : job.Record(new()
         {
-            Occurrence = span.First, LastOccurrence = span.Last, Count = span.Count,
-            Outcome = JobOutcome.Skipped, Reason = reason, RecordedAt = job.Clock, Author = author,
+            Occurrence = span.First,
+            LastOccurrence = span.Last,
+            Count = span.Count,
+            Outcome = JobOutcome.Skipped,
+            Reason = reason,
+            RecordedAt = job.Clock,
+            Author = author,
         });
 
     private static Next Record(this JobState job, JobRecord record)

@@ -90,9 +90,9 @@ internal sealed class JobRunner(
     /// <summary>Emits once: the position for the next calendar, or null if the owner has to ask for one.</summary>
     /// <param name="known">Null if the cluster no longer takes this process for the owner. The cancellation is then on its way.</param>
     private IObservable<JobPosition?> WaitUntilNeeded(JobPosition? known) =>
-        known is null ? Observable.Timer(PartClient.RetryBackoff, services.Scheduler).Select(JobPosition? (_) => null)
+        known is null ? Observable.Timer(RequestRetries.RetryBackoff, services.Scheduler).Select(JobPosition? (_) => null)
         : known.IsDue || known.Definition != definition ? Observable.Return(known)
-        : services.Observe(WorkersPart.DueNotices, group)
+        : services.Observe(WorkerQueries.DueNotices, group)
             .Select(notice => notice.Position)
             .Where(position => position?.Version > known.Version)
             .TakeUntil(Observable.Timer(MaxWait, services.Scheduler))

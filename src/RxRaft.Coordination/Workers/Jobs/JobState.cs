@@ -111,7 +111,11 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
 
     public JobStatus GetStatus(string name) => new()
     {
-        Name = name, Cron = Definition.Cron, TimeZone = Definition.TimeZone, Phase = Phase, History = History,
+        Name = name,
+        Cron = Definition.Cron,
+        TimeZone = Definition.TimeZone,
+        Phase = Phase,
+        History = History,
         Occurrence = PausedBy is null ? FirstOpen : Current?.Occurrence,
         WillSkip = Skipping is { Reason: JobReason.Operator } rule && rule.Until == FirstOpen,
         Attempts = Current?.Attempt?.Number ?? 0,

@@ -11,7 +11,7 @@ namespace RxRaft.Coordination;
 /// The totals in the state belong to the cluster. If the leader reported them, a returning leader would add what its predecessor has
 /// counted. If all nodes did, each replay after a restart would look like new occurrences.
 /// </remarks>
-internal sealed class OccurrenceCounter(RaftNode<WorkerTable, WorkerCommand, WorkerResult> node)
+internal sealed class OccurrenceCounter(StateMachineNode<WorkerTable> node)
 {
     private readonly Lock gate = new();
     private Dictionary<(string Job, string Outcome), long> counts = [];
@@ -40,7 +40,7 @@ internal sealed class OccurrenceCounter(RaftNode<WorkerTable, WorkerCommand, Wor
         select ((JobState.GetName(job.Key), total.Outcome), total.Count)).ToDictionary();
 
     private void UpdateAtEachChangeOfRole() => node.Role
-        .Select(role => node.States.WithIndex().Where(applied => role != NodeRole.Leader || IsCurrentLeader(applied.Index)).Take(1))
+        .Select(role => node.Client.States.WithIndex().Where(applied => role != NodeRole.Leader || IsCurrentLeader(applied.Index)).Take(1))
         .Switch()
         .Subscribe(_ => Update(), onError: _ => { });
 

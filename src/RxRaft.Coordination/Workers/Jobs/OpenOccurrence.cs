@@ -30,7 +30,11 @@ internal sealed record OpenOccurrence(DateTimeOffset Occurrence)
 
     public JobRecord ToRecord(JobOutcome outcome, JobReason reason, DateTimeOffset now) => new()
     {
-        Occurrence = Occurrence, LastOccurrence = Occurrence, Outcome = outcome, Reason = reason, RecordedAt = now,
+        Occurrence = Occurrence,
+        LastOccurrence = Occurrence,
+        Outcome = outcome,
+        Reason = reason,
+        RecordedAt = now,
         IsManual = Author is not null,
         Attempts = Attempt?.Number ?? 0,
         StartedAt = StartedAt,

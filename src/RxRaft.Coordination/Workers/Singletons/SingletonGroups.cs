@@ -19,12 +19,8 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
     private bool isDisposed;
 
     /// <remarks>In a test, its disposal hands the work over. What that needs is resolved before, and so is disposed afterwards.</remarks>
-    public static SingletonGroups Create(IServiceProvider services)
-    {
-        var registration = services.GetRequiredService<WorkerRegistration>();
-        foreach (var alias in registration.Builder.ClientAliases) _ = services.GetService(alias);
-        return new(services, services.GetRequiredService<RaftWorkers>(), registration);
-    }
+    public static SingletonGroups Create(IServiceProvider services) =>
+        new(services, services.GetRequiredService<RaftWorkers>(), services.GetRequiredService<WorkerRegistration>());
 
     /// <summary>Called for each service while the host constructs its hosted services. A test may have removed some.</summary>
     public IProxyTarget Add(SingletonRegistration added)

@@ -39,11 +39,11 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     private readonly CancellationTokenSource leaseLost = new(), startAborted = new();
     private readonly CompositeDisposable progressTimeouts = [];
     private readonly TimeSpan shutdownTimeout = provider.GetShutdownTimeout();
-    private readonly RequestSender connections = provider.GetRequiredService<WorkerRegistration>().Builder.GetSender!(provider);
+    private readonly RequestSender connections = provider.GetRequiredService<WorkerRegistration>().Builder.Client!.Get(provider).Sender;
     private readonly bool isTest = provider.GetService<TestProcessMarker>() is not null;
 
     /// <summary>No other process can take over then. A lost lease, as at a breakpoint, means nothing.</summary>
-    private readonly bool hasLocalVoter = provider.GetRequiredService<WorkerRegistration>().Builder.HasLocalVoter(provider);
+    private readonly bool hasLocalVoter = provider.GetRequiredService<WorkerRegistration>().Builder.Client!.HasLocalVoter(provider);
 
     /// <summary>Null in a standby.</summary>
     private volatile WorkContext? run;

@@ -32,7 +32,7 @@ internal static class LeaderFitness
     }
 
     /// <summary>Forgets a hand-over for saturation at a node that gets saturated as a follower. So its load is its own.</summary>
-    public static NodeState NoteLoad(NodeState state, StateMachineStatus status) =>
+    public static NodeState NoteLoad(NodeState state, ApplyStatus status) =>
         status.IsSaturated && state is { Role: not Leader, StateMachine.Load: not StateMachineLoad.Saturated }
             ? state with { Preference = state.Preference with { ToleratesLoadUntil = MonotonicTime.Zero } }
             : state;

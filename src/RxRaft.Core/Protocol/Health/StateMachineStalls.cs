@@ -4,7 +4,7 @@ namespace RxRaft.Protocol;
 internal static class StateMachineStalls
 {
     /// <summary>Records a measurement of the runtime, and raises or ends the alarm.</summary>
-    public static Transition OnMeasured(NodeState state, StateMachineStatus status)
+    public static Transition OnMeasured(NodeState state, ApplyStatus status)
     {
         var updated = LeaderFitness.NoteLoad(state, status) with { StateMachine = status };
         return status.Stall.Case is StalledWork { IsExpected: false } stall && !HasStopped(state)

@@ -19,14 +19,15 @@ internal static class Identification
     private static readonly TimeSpan ForeignPeerAlarmTime = TimeSpan.FromSeconds(5);
 
     /// <summary>Counts a start of the node, and records what it was started with.</summary>
-    public static Transition OnStart(NodeState state, ulong startId, int maxLibraryLevel, IReadOnlyList<PartSupport> parts, string? address)
+    public static Transition OnStart(
+        NodeState state, ulong startId, int maxLibraryLevel, IReadOnlyList<StateMachineSupport> machines, string? address)
     {
         var stored = state.Identity.Stored;
         var timeouts = Timeouts.From(state.Options);
         var info = new NodeInfo(
             stored.Info.Cluster, stored.Info.Disk, stored.Info.StartCount + 1, startId, maxLibraryLevel, timeouts, timeouts)
         {
-            Parts = parts,
+            StateMachines = machines,
             HoldUpgrades = state.Options.HoldUpgrades,
             ServesLeaseReads = state.Options.UseLeaseReads,
             LeaderPriority = state.Options.LeaderPriority,

@@ -13,7 +13,7 @@ internal static class FeatureLevels
         if (state.LastLog != LogPosition.Zero) return Payload.Noop.Instance;
 
         var first = Raise(state, state.Configuration.Metadata with { FeatureLevel = 0 }, HasHold(state), isSelected: _ => true);
-        return first is { FeatureLevel: 1, Parts.Count: 0 }
+        return first is { FeatureLevel: 1, StateMachines.Count: 0 }
             ? Payload.Noop.Instance
             : new Payload.Configure(state.Configuration with { Metadata = first });
     }
@@ -22,8 +22,8 @@ internal static class FeatureLevels
     public static bool SupportsMore(NodeState state)
     {
         var (metadata, own) = (state.Configuration.Metadata, state.Identity.Info);
-        for (var i = 0; i < own.Parts.Count; i++)
-            if (own.Parts[i].MaxFeatureLevel > metadata.GetFeatureLevel(own.Parts[i].Name)) return true;
+        for (var i = 0; i < own.StateMachines.Count; i++)
+            if (own.StateMachines[i].MaxFeatureLevel > metadata.GetFeatureLevel(own.StateMachines[i].Name)) return true;
         return own.LibraryLevel > metadata.LibraryLevel;
     }
 
@@ -33,13 +33,13 @@ internal static class FeatureLevels
     /// <summary>Returns the metadata with the highest levels unless upgrades are held, but without a new state machine.</summary>
     public static ClusterMetadata GetAllowed(NodeState state) => IsHeld(state)
         ? state.Configuration.Metadata
-        : Raise(state, RaiseLibraryLevel(state), isHeld: false, part => IsActive(state, part));
+        : Raise(state, RaiseLibraryLevel(state), isHeld: false, name => IsActive(state, name));
 
     /// <summary>Returns the metadata with the new state machines that any member needs, if the oldest programs allow them.</summary>
     public static ClusterMetadata GetRequested(NodeState state)
     {
         var metadata = state.Configuration.Metadata;
-        var requested = Raise(state, metadata, HasHold(state), part => !IsActive(state, part) && IsRequested(part));
+        var requested = Raise(state, metadata, HasHold(state), name => !IsActive(state, name) && IsRequested(name));
         if (requested == metadata || state.IsServicePaused) return metadata;
 
         var oldest = FindOldestMembers(state);
@@ -47,25 +47,25 @@ internal static class FeatureLevels
         var isTried = FindMembers(state, node => node.UpgradeDryRun == UpgradeDryRunResult.Passed).Exists(oldest.Contains);
         return isTried && !isRefused ? requested : metadata;
 
-        bool IsRequested(string part) => !FindMembers(state, node => node.FindPart(part) is { IsRequested: true }).IsEmpty;
+        bool IsRequested(string name) => !FindMembers(state, node => node.FindMachine(name) is { IsRequested: true }).IsEmpty;
     }
 
     /// <summary>Returns the state machines that are new in a target, or have a higher level there.</summary>
-    public static Seq<PartLevel> GetChanges(NodeState state, ClusterMetadata target) =>
-        target.ActiveParts.Filter(part => part.FeatureLevel > state.Configuration.Metadata.GetFeatureLevel(part.Name)).Strict();
+    public static Seq<StateMachineLevel> GetChanges(NodeState state, ClusterMetadata target) =>
+        target.ActiveMachines.Filter(machine => machine.FeatureLevel > state.Configuration.Metadata.GetFeatureLevel(machine.Name)).Strict();
 
     /// <summary>Returns the members that hold upgrades. Then nothing changes without an operator.</summary>
-    /// <remarks>A release is rolled back as a whole, so one new level or part would be enough to prevent that.</remarks>
+    /// <remarks>A release is rolled back as a whole, so one new level or state machine would be enough to prevent that.</remarks>
     public static NodeIds FindHoldingMembers(NodeState state) => FindMembers(state, node => node.HoldUpgrades);
 
     /// <summary>Returns the members whose programs support the least.</summary>
-    /// <remarks>A part that they have is not new in the release of a canary, so that canary has no reason to hold it back.</remarks>
+    /// <remarks>A state machine that they have is not new in the release of a canary, so that canary need not hold it back.</remarks>
     public static NodeIds FindOldestMembers(NodeState state)
     {
         var least = GetLowest(state, CountLevels, ofUnknown: int.MaxValue);
         return FindMembers(state, node => CountLevels(node) == least);
 
-        static int CountLevels(NodeInfo node) => node.Parts.Fold(0, (count, part) => count + part.MaxFeatureLevel);
+        static int CountLevels(NodeInfo node) => node.StateMachines.Fold(0, (count, machine) => count + machine.MaxFeatureLevel);
     }
 
     public static NodeIds FindFailedDryRuns(NodeState state) =>
@@ -73,7 +73,7 @@ internal static class FeatureLevels
 
     /// <summary>Whether a node is known to lack an active state machine, or the rules of an active level.</summary>
     public static bool IsTooOld(NodeState state, NodeId node) => state.FindInfo(node).Exists(info =>
-        state.Configuration.Metadata.ActiveParts.Exists(part => info.GetMaxFeatureLevel(part.Name) < part.FeatureLevel));
+        state.Configuration.Metadata.ActiveMachines.Exists(machine => info.GetMaxFeatureLevel(machine.Name) < machine.FeatureLevel));
 
     public static NodeIds FindMembers(NodeState state, Func<NodeInfo, bool> isSelected) =>
         state.Configuration.MemberSet.Filter(member => state.FindInfo(member).Exists(isSelected));
@@ -86,7 +86,7 @@ internal static class FeatureLevels
     private static bool IsHeld(NodeState state) =>
         !FindHoldingMembers(state).IsEmpty || state.IsServicePaused || !RestoredCluster.FindAwaitedPeers(state).IsEmpty;
 
-    private static bool IsActive(NodeState state, string part) => state.Configuration.Metadata.GetFeatureLevel(part) > 0;
+    private static bool IsActive(NodeState state, string name) => state.Configuration.Metadata.GetFeatureLevel(name) > 0;
 
     private static bool HasHold(NodeState state) => !FindHoldingMembers(state).IsEmpty;
 
@@ -98,15 +98,15 @@ internal static class FeatureLevels
     }
 
     private static ClusterMetadata Raise(NodeState state, ClusterMetadata metadata, bool isHeld, Func<string, bool> isSelected) =>
-        state.Identity.Info.Parts.Filter(part => isSelected(part.Name))
-            .Fold(metadata, (raised, part) => raised.RaiseLevel(part.Name, GetCommonLevel(state, part.Name, isHeld)));
+        state.Identity.Info.StateMachines.Filter(machine => isSelected(machine.Name))
+            .Fold(metadata, (raised, machine) => raised.RaiseLevel(machine.Name, GetCommonLevel(state, machine.Name, isHeld)));
 
     /// <summary>Returns the highest level of a state machine that all members support, or the lowest if it is held; 0 for none.</summary>
     /// <remarks>A member that has never run must not keep a new cluster from working, so it counts as having the lowest level.</remarks>
-    private static int GetCommonLevel(NodeState state, string part, bool isHeld)
+    private static int GetCommonLevel(NodeState state, string name, bool isHeld)
     {
-        var min = GetKnownMembers(state).Fold(1, (level, node) => Math.Max(level, node.FindPart(part)?.MinFeatureLevel ?? 1));
-        var max = GetLowest(state, node => node.GetMaxFeatureLevel(part), ofUnknown: min);
+        var min = GetKnownMembers(state).Fold(1, (level, node) => Math.Max(level, node.FindMachine(name)?.MinFeatureLevel ?? 1));
+        var max = GetLowest(state, node => node.GetMaxFeatureLevel(name), ofUnknown: min);
         return min > max ? 0 : isHeld ? min : max;
     }
 

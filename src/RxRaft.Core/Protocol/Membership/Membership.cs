@@ -107,7 +107,7 @@ internal static class Membership
 
         if (newVoters.Filter(node => FeatureLevels.IsTooOld(state, node)) is { IsEmpty: false } tooOld)
             return EndChange(state, leader, change, new RequestOutcome.Rejected(RejectionCause.UnsupportedFeatureLevel,
-                $"{TextFormat.Nodes(tooOld)} cannot apply {UpgradeText.DescribeLevels(current.Metadata.ActiveParts)}: "
+                $"{TextFormat.Nodes(tooOld)} cannot apply {UpgradeText.DescribeLevels(current.Metadata.ActiveMachines)}: "
                 + "a voter needs a newer program"));
 
         var behind = newVoters.Filter(node => !HasCaughtUp(state, leader, node));

@@ -5,30 +5,31 @@ internal static class UpgradeText
 {
     private const string Condition = "when all members run and apply the log";
 
-    public static string DescribeLevels(Seq<PartLevel> parts) => string.Join(", ", parts.Map(part => part.Name == PartLevel.Main
-        ? TextFormat.Invariant($"feature level {part.FeatureLevel}")
-        : TextFormat.Invariant($"the part '{part.Name}' at level {part.FeatureLevel}")));
+    public static string DescribeLevels(Seq<StateMachineLevel> machines) =>
+        string.Join(", ", machines.Map(machine => machine.Name == StateMachineLevel.Main
+            ? TextFormat.Invariant($"feature level {machine.FeatureLevel}")
+            : TextFormat.Invariant($"the state machine '{machine.Name}' at level {machine.FeatureLevel}")));
 
     /// <summary>Returns the outcome of a command for an inactive state machine. It is <c>Busy</c> if waiting is enough.</summary>
-    public static RequestOutcome RefuseInactivePart(NodeState state, string part)
+    public static RequestOutcome RefuseInactiveMachine(NodeState state, string name)
     {
-        var lacking = FeatureLevels.FindMembers(state, node => node.FindPart(part) is null);
+        var lacking = FeatureLevels.FindMembers(state, node => node.FindMachine(name) is null);
         var oldest = FeatureLevels.FindOldestMembers(state);
         var failed = FeatureLevels.FindFailedDryRuns(state).Filter(oldest.Contains);
         var obstacle = lacking.IsEmpty
             ? FindObstacle(failed, FeatureLevels.FindHoldingMembers(state).Filter(oldest.Contains))
             : $"not active, because it is missing at {TextFormat.Nodes(lacking)}: add it to every node";
         return obstacle.Case is string problem
-            ? new RequestOutcome.Rejected(RejectionCause.PartNotActive, $"{PartLevel.Describe(part)} is {problem}")
-            : new RequestOutcome.Busy(DescribeInactivePart(part));
+            ? new RequestOutcome.Rejected(RejectionCause.StateMachineNotActive, $"{StateMachineLevel.Describe(name)} is {problem}")
+            : new RequestOutcome.Busy(DescribeInactiveMachine(name));
     }
 
-    public static string DescribeInactivePart(string part) => $"{PartLevel.Describe(part)} is being activated";
+    public static string DescribeInactiveMachine(string name) => $"{StateMachineLevel.Describe(name)} is being activated";
 
-    public static string DescribeInactiveLevel(NodeState state, int level, string part)
+    public static string DescribeInactiveLevel(NodeState state, int level, string name)
     {
         var members = state.Configuration.MemberSet;
-        var tooOld = members.Filter(member => !state.FindInfo(member).Exists(node => node.GetMaxFeatureLevel(part) >= level));
+        var tooOld = members.Filter(member => !state.FindInfo(member).Exists(node => node.GetMaxFeatureLevel(name) >= level));
         if (!tooOld.IsEmpty)
             return TextFormat.Invariant(
                 $"{tooOld.Count} of {members.Count} nodes cannot apply level {level} yet: upgrade {TextFormat.Nodes(tooOld)}");
@@ -38,13 +39,13 @@ internal static class UpgradeText
         return TextFormat.Invariant($"feature level {level} is {problem}");
     }
 
-    /// <summary>Returns the line for the status; none if no member supports more than is active, or only unused parts.</summary>
+    /// <summary>Returns the line for the status; none if no member supports more than is active, or only unused state machines.</summary>
     public static Option<string> DescribeProgress(NodeState state)
     {
         var tooOld = state.Configuration.MemberSet.Filter(member => FeatureLevels.IsTooOld(state, member));
         if (!tooOld.IsEmpty)
             return $"No rollback is possible: {TextFormat.Nodes(tooOld)} must get a release that supports what is already active, "
-                + $"which is {DescribeLevels(state.Configuration.Metadata.ActiveParts)}";
+                + $"which is {DescribeLevels(state.Configuration.Metadata.ActiveMachines)}";
 
         var holding = FeatureLevels.FindHoldingMembers(state);
         if (!FeatureLevels.FindFailedDryRuns(state).IsEmpty)
@@ -70,8 +71,8 @@ internal static class UpgradeText
 
     /// <summary>Names the members that lack a state machine or a level that another member has.</summary>
     public static Option<string> DescribeOldPrograms(NodeState state) => FeatureLevels.GetKnownMembers(state)
-        .Bind(node => toSeq(node.Parts))
-        .Choose(part => DescribeOldPrograms(state, part))
+        .Bind(node => toSeq(node.StateMachines))
+        .Choose(name => DescribeOldPrograms(state, name))
         .HeadOrNone();
 
     /// <summary>Says why the levels have not risen although all members support them.</summary>
@@ -86,12 +87,12 @@ internal static class UpgradeText
     public static string DescribeFailure(string problem) =>
         $"The cluster stays at its feature levels, and serves as before. Correct the data or the program, or roll back. {problem}";
 
-    private static Option<string> DescribeOldPrograms(NodeState state, PartSupport part)
+    private static Option<string> DescribeOldPrograms(NodeState state, StateMachineSupport machine)
     {
-        var tooOld = FeatureLevels.FindMembers(state, node => node.GetMaxFeatureLevel(part.Name) < part.MaxFeatureLevel);
+        var tooOld = FeatureLevels.FindMembers(state, node => node.GetMaxFeatureLevel(machine.Name) < machine.MaxFeatureLevel);
         if (tooOld.IsEmpty) return None;
 
-        return TextFormat.Invariant($"{PartLevel.Describe(part.Name)} at level {part.MaxFeatureLevel} is missing at ")
+        return TextFormat.Invariant($"{StateMachineLevel.Describe(machine.Name)} at level {machine.MaxFeatureLevel} is missing at ")
             + $"{TextFormat.Nodes(tooOld)}: deploy the same release to all members";
     }
 

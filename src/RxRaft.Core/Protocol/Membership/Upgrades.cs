@@ -21,13 +21,13 @@ internal static class Upgrades
     }
 
     /// <summary>Tells the leader, with the next message, that this node needs a state machine.</summary>
-    public static Transition OnPartRequested(NodeState state, string name)
+    public static Transition OnStateMachineRequested(NodeState state, string name)
     {
         var info = state.Identity.Info;
-        if (info.FindPart(name) is not { IsRequested: false } wanted) return state.ToTransition();
+        if (info.FindMachine(name) is not { IsRequested: false } wanted) return state.ToTransition();
 
-        var parts = info.Parts.Map(part => part == wanted ? part with { IsRequested = true } : part);
-        return state.WithInfo(info with { Parts = parts.ToValueList() }).ToTransition();
+        var machines = info.StateMachines.Map(machine => machine == wanted ? machine with { IsRequested = true } : machine);
+        return state.WithInfo(info with { StateMachines = machines.ToValueList() }).ToTransition();
     }
 
     /// <summary>Records the result of a dry run. If it is the leader's final one and has succeeded, the levels rise.</summary>
@@ -128,8 +128,8 @@ internal static class Upgrades
         var appended = Membership.AppendConfiguration(WithCheck(state, null), state.Configuration, target);
         if (target.LibraryLevel > state.Configuration.Metadata.LibraryLevel)
             appended = appended.WithReason(new Reason.LibraryLevelRaised(target.LibraryLevel));
-        return FeatureLevels.GetChanges(state, target).Fold(appended, (transition, part) =>
-            transition.WithReason(new Reason.FeatureLevelRaised(part.Name, part.FeatureLevel)));
+        return FeatureLevels.GetChanges(state, target).Fold(appended, (transition, machine) =>
+            transition.WithReason(new Reason.FeatureLevelRaised(machine.Name, machine.FeatureLevel)));
     }
 
     private static Transition EndRequest(NodeState state, PendingUpgrade upgrade, bool isFinished)

@@ -7,7 +7,7 @@ internal static class MachineFaults
 {
     private static readonly TimeSpan ShortTime = TimeSpan.FromSeconds(3), BusyReportInterval = TimeSpan.FromMilliseconds(50);
 
-    public static bool HasStateMachine(SwarmProcess process) => process.RunningNode is { } node && node.GetType() != typeof(RaftNode);
+    public static bool HasStateMachine(SwarmProcess process) => process.RunningNode is { Machines.All.Count: > 0 };
 
     public static void PowerOff(Incident incident) => KeepDown(incident, incident.Process).PowerOff();
 

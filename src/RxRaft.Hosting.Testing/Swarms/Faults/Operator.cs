@@ -65,12 +65,12 @@ internal sealed class Operator(SwarmRun run) : IOperator
 
     public void RevokeLease(Incident incident)
     {
-        List<(string Part, LeaseId Id)> leases = [];
+        List<(string StateMachine, LeaseId Id)> leases = [];
         if (!TryAtAnyNode(async operations => leases = await ListLeasesAsync(operations)) || leases is []) return;
 
-        var lease = incident.Choose<(string Part, LeaseId Id)>(leases);
-        run.Trace.Add($"the operator revokes a lease in the part '{lease.Part}'");
-        if (TryAtAnyNode(operations => operations.RevokeLeaseAsync(lease.Part, lease.Id)))
+        var lease = incident.Choose<(string StateMachine, LeaseId Id)>(leases);
+        run.Trace.Add($"the operator revokes a lease in the state machine '{lease.StateMachine}'");
+        if (TryAtAnyNode(operations => operations.RevokeLeaseAsync(lease.StateMachine, lease.Id)))
             Require("end a lease", async operations => Demand(!(await ListLeasesAsync(operations)).Contains(lease), "it is still listed"));
     }
 
@@ -251,14 +251,14 @@ internal sealed class Operator(SwarmRun run) : IOperator
     private static void CopyRelease(SwarmProcess from, SwarmProcess to) =>
         (to.HasNextRelease, to.HoldUpgrades) = (from.HasNextRelease, from.HoldUpgrades);
 
-    /// <summary>Takes the ids from the tables of <c>rxraft parts</c>.</summary>
-    private static async Task<List<(string Part, LeaseId Id)>> ListLeasesAsync(RaftOperations operations)
+    /// <summary>Takes the ids from the tables of <c>rxraft tables</c>.</summary>
+    private static async Task<List<(string StateMachine, LeaseId Id)>> ListLeasesAsync(RaftOperations operations)
     {
         List<(string, LeaseId)> leases = [];
-        foreach (var table in await operations.DescribePartsAsync(maxRows: 1_000, CancellationToken.None))
+        foreach (var table in await operations.GetTablesAsync(maxRows: 1_000, CancellationToken.None))
         {
             foreach (var cell in table.Rows.SelectMany(row => row))
-                if (LeaseId.TryParse(cell.Split(' ')[0], out var id)) leases.Add((table.Part, id));
+                if (LeaseId.TryParse(cell.Split(' ')[0], out var id)) leases.Add((table.StateMachine, id));
         }
         return leases;
     }

@@ -20,7 +20,7 @@ internal sealed class Rollout(SwarmRun run)
     /// <summary>Whether an active state machine is below the level of its program.</summary>
     public static bool HasLowerLevel(ClusterStatus status) =>
         (status.FeatureLevel > 0 && status.FeatureLevel < status.Node.MaxFeatureLevel)
-        || status.Node.Parts.Any(part => part.FeatureLevel > 0 && part.FeatureLevel < part.MaxFeatureLevel);
+        || status.Node.StateMachines.Any(machine => machine.FeatureLevel > 0 && machine.FeatureLevel < machine.MaxFeatureLevel);
 
     public void RestartEach() => run.Operator.Roll(Site.Deployed, _ => { });
 

@@ -54,16 +54,15 @@ internal sealed class ClockJumps(Site site)
     private static bool IsWaiting(JobState job, DateTimeOffset now) => !job.IsRunning && !job.IsDue && !(job.Failures?.HeldUntil > now);
 
     private static List<KeyValuePair<string, JobState>> FindJobs(RaftNode leader) =>
-        leader.FindPart(WorkersPart.Instance.Name) is RaftNode<WorkerTable, WorkerCommand, WorkerResult> workers
-            ? [.. workers.LatestState.State.Jobs]
-            : [];
+        [.. leader.Machines.Find<WorkerTable>()?.LatestState.State.Jobs.AsEnumerable() ?? []];
 
     private static IEnumerable<Goal> FindTimers(RaftNode leader, DateTimeOffset now) =>
-        from part in leader.Machines.All
-        where part.Name != WorkersPart.Instance.Name
-        let due = part.Accept(new NextTimer(leader))
+        from machine in leader.Machines.All
+        where machine is not WorkerStateMachine
+        let due = machine.Accept(new NextTimer(leader))
         where due is not null
-        select new Goal(part.Name == Protocol.PartLevel.Main ? "a timer" : $"a timer of '{part.Name}'", due.Value - now);
+        select new Goal(
+            machine.ProtocolName == Protocol.StateMachineLevel.Main ? "a timer" : $"a timer of '{machine.Name}'", due.Value - now);
 
     /// <remarks>A jump for anything else would make a running job overdue.</remarks>
     private bool IsAllowed(Goal goal, List<string> runningJobs) =>
@@ -91,15 +90,14 @@ internal sealed class ClockJumps(Site site)
 
     public sealed record Goal(string Name, TimeSpan Distance);
 
-    private sealed class NextTimer(RaftNode leader) : IPartVisitor<DateTimeOffset?>
+    private sealed class NextTimer(RaftNode leader) : IStateMachineVisitor<DateTimeOffset?>
     {
-        public DateTimeOffset? Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
+        public DateTimeOffset? Visit<TState>(RaftStateMachine<TState> stateMachine)
         {
-            var node = (RaftNode<TState, TCommand, TResult>)leader.FindPart(part.Name)!;
+            var state = leader.Machines.Get<TState>().LatestState.State;
             try
             {
-                var next = part.StateMachine.GetNextTimer(node.LatestState.State).Bind(timer => timer.AtWallClock);
-                return next.Case is ValueTuple<DateTimeOffset, TCommand>(var due, _) ? due : null;
+                return stateMachine.GetNextTimer(state)?.AtWallClock?.Time;
             }
             catch (Exception)
             {

@@ -146,7 +146,11 @@ internal sealed class WorkActivity(WorkId id)
     public WorkSummary Summarize() =>
         new()
         {
-            Name = Name, Runs = runs, Completions = Completions, Failures = Failures, Waits = waits,
+            Name = Name,
+            Runs = runs,
+            Completions = Completions,
+            Failures = Failures,
+            Waits = waits,
             Faults = Faults.CountBy(name => name).ToImmutableSortedDictionary(StringComparer.Ordinal),
         };
 }

@@ -4,7 +4,7 @@ using static LanguageExt.Prelude;
 
 namespace RxRaft.Testing;
 
-/// <summary>The plan of one run of a <see cref="WorkloadSwarm{TState, TCommand, TResult}"/>. It is derived from a seed.</summary>
+/// <summary>The plan of one run of a <see cref="WorkloadSwarm{TState}"/>. It is derived from a seed.</summary>
 /// <param name="Options">The cluster with its settings, and the faults of network, storage and clocks.</param>
 /// <param name="Kinds">The kinds of faults to inject.</param>
 /// <param name="StepCount">The number of steps, most of which begin with a fault.</param>

@@ -3,8 +3,7 @@ namespace RxRaft.Testing;
 /// <summary>Implements <see cref="Swarm.WithWorkload"/>.</summary>
 internal static class WorkloadRun
 {
-    public static SwarmResult Run<TState, TCommand, TResult>(
-        WorkloadSwarm<TState, TCommand, TResult> test, ulong seed, Action<string>? log)
+    public static SwarmResult Run<TState>(WorkloadSwarm<TState> test, ulong seed, Action<string>? log)
     {
         SimulatedCluster? cluster = null;
         var result = test.Run(seed, created =>

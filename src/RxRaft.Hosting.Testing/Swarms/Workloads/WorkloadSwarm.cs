@@ -16,7 +16,7 @@ namespace RxRaft.Testing;
 /// rejection, and streams of commands must have kept their order. Some runs upgrade the nodes to an imitated next version of the state
 /// machine. A run uses one thread and is independent of others, so several can run in parallel.
 /// </remarks>
-internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> Definition)
+internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
 {
     /// <summary>
     /// Creates the algorithm of each run. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to see
@@ -45,19 +45,19 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
     /// <summary>Executes the run of a seed with a changed plan.</summary>
     internal SimulationResult Run(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated = null)
     {
-        var commandCheck = new AppliedCommandCheck<TState, TCommand, TResult>(Definition.StateMachine);
-        var stateMachine = new UnreliableStateMachine<TState, TCommand, TResult>(
+        var commandCheck = new AppliedCommandCheck<TState>(Definition.StateMachine);
+        var stateMachine = new UnreliableStateMachine<TState>(
             commandCheck, plan.SerializerLossProbability, new SeededRandom(seed ^ 0x5E71A1));
-        var versions = new ProgramVersions<TState, TCommand, TResult>(stateMachine);
+        var versions = new ProgramVersions<TState>(stateMachine);
         var checksDeterminism = Definition.CheckDeterminism && DeterminismChecks.IsNeeded(Definition.StateMachine);
-        using var cluster = new StateMachineCluster<TState, TCommand, TResult>(
+        using var cluster = new StateMachineCluster<TState>(
             plan.Options with { Step = AlgorithmFactory(), CheckDeterminism = checksDeterminism },
             plan.Kinds.Has(Faults.Upgrade) ? versions.Old : stateMachine, new HistoricalScheduler(), Definition.NodeStateComparer);
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
         var leaseCheck = new LeaseCheck(cluster.Cluster);
         var preferenceCheck = new PreferenceCheck(cluster.Cluster);
-        var feedCheck = new FeedCheck<TState, TCommand, TResult>(cluster, commandCheck, new SeededRandom(seed ^ 0xFEED).Fork());
+        var feedCheck = new FeedCheck<TState>(cluster, commandCheck, new SeededRandom(seed ^ 0xFEED).Fork());
         onCreated?.Invoke(cluster.Cluster);
         var random = new SeededRandom(seed).Fork();
         var mayLoseMembers = plan.Kinds.Has(Faults.MemberChange) || plan.Kinds.LosesDisks;
@@ -65,7 +65,7 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
         {
             Upgrade = plan.Kinds.Has(Faults.Upgrade) ? new FeatureUpgrade(cluster.Cluster, versions, mayLoseMembers, random) : null,
         };
-        var workload = new Workload<TState, TCommand, TResult>(cluster, Definition, random)
+        var workload = new WorkloadClients<TState>(cluster, Definition, random)
         {
             CommandCheck = commandCheck,
             KeyLifetime = plan.KeyLifetime,
@@ -103,7 +103,7 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
         SimulationFailure.Liveness => RunCheck.ForLiveness(SwarmPlan.FromSeed(seed).RecoveryTimeout),
         SimulationFailure.Linearizability => RunCheck.ForLinearizability(Definition with
         {
-            StateMachine = new ProgramVersions<TState, TCommand, TResult>(Definition.StateMachine).New,     // it has all levels
+            StateMachine = new ProgramVersions<TState>(Definition.StateMachine).New,     // it has all levels
         }),
         _ => RunCheck.PropertiesOnly,
     };
@@ -120,8 +120,9 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
             ? plan
             : plan with { Options = plan.Options with { CustomizeProtocol = (_, settings) => settings } };
 
-        bool IsServed(TCommand command) =>
-            Definition.QueryFor(command).IsSome || Definition.StateMachine.CommandSerializer.ToBytes(command).Length <= limit;
+        bool IsServed(ICommand<TState> command) =>
+            Definition.QueryFor(command) is not null
+            || Definition.StateMachine.CommandSerializer.ToBytes(command).Length <= limit;
     }
 
     /// <summary>Repeats a failed run with a journal. If no file results, the failure says why: it must not get lost.</summary>
@@ -154,9 +155,9 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
     }
 
     private static Option<SimulationFailure> RunPlan(
-        SwarmPlan plan, StateMachineCluster<TState, TCommand, TResult> cluster, FaultInjector faultInjector,
-        Workload<TState, TCommand, TResult> workload, AppliedCommandCheck<TState, TCommand, TResult> commandCheck,
-        FeedCheck<TState, TCommand, TResult> feedCheck, PreferenceCheck preferenceCheck, Action stopSerializerFaults)
+        SwarmPlan plan, StateMachineCluster<TState> cluster, FaultInjector faultInjector,
+        WorkloadClients<TState> workload, AppliedCommandCheck<TState> commandCheck,
+        FeedCheck<TState> feedCheck, PreferenceCheck preferenceCheck, Action stopSerializerFaults)
     {
         try
         {

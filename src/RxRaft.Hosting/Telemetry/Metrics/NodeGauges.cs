@@ -10,10 +10,10 @@ internal static class NodeGauges
     private static readonly string[] Roles = ["follower", "pre_candidate", "candidate", "leader"];
 
     /// <param name="getState">Returns the current state; null if the node does not run, and then the gauges have no values.</param>
-    /// <param name="partAlarms">The kinds of alarms that the parts of the node have added.</param>
-    public static void Add(Meter meter, Func<NodeState?> getState, params IEnumerable<AlarmKind> partAlarms)
+    /// <param name="machineAlarms">The kinds of alarms that the state machines of the node have added.</param>
+    public static void Add(Meter meter, Func<NodeState?> getState, params IEnumerable<AlarmKind> machineAlarms)
     {
-        AlarmKind[] alarms = [.. AlarmKind.BuiltIn, .. partAlarms];
+        AlarmKind[] alarms = [.. AlarmKind.BuiltIn, .. machineAlarms];
         AddGauge("rxraft.term", "{term}", "Current term", state => (long)state.CurrentTerm.Value);
         AddGauge("rxraft.commit.index", "{entry}", "Index of the last entry known to be committed", state => (long)state.CommitIndex.Value);
         AddGauge("rxraft.applied.index", "{entry}", "Index of the last applied entry", state => (long)state.LastApplied.Value);
@@ -32,7 +32,7 @@ internal static class NodeGauges
         meter.CreateObservableUpDownCounter(
             "rxraft.role", () => Measure(MeasureRole), "{node}", "1 for the current role of the node, 0 for the others");
         meter.CreateObservableGauge(
-            "rxraft.state.size", () => Measure(MeasureStateSizes), "By", "Estimated memory of a state, by rxraft.part.name");
+            "rxraft.state.size", () => Measure(MeasureStateSizes), "By", "Estimated memory of a state, by rxraft.state_machine");
         meter.CreateObservableGauge(
             "rxraft.state.room", () => Measure(state => StateQuota.GetRoom(state) is { } room ? [new(room)] : []), "By",
             "By how much all states together can grow until commands are rejected");
@@ -81,8 +81,8 @@ internal static class NodeGauges
     private static Seq<Measurement<long>> MeasureTolerance(NodeState state, Func<FailureTolerance, long> getValue) =>
         FailureTolerance.Of(state).Map(tolerance => new Measurement<long>(getValue(tolerance))).ToSeq();
 
-    private static IEnumerable<Measurement<long>> MeasureStateSizes(NodeState state) => (state.Space.Sizes?.Parts ?? [])
-        .Map(size => new Measurement<long>(size.Bytes, RaftMetrics.PartTag(size.Part)));
+    private static IEnumerable<Measurement<long>> MeasureStateSizes(NodeState state) => (state.Space.Sizes?.StateMachines ?? [])
+        .Map(size => new Measurement<long>(size.Bytes, RaftMetrics.StateMachineTag(size.StateMachine)));
 
     private static IEnumerable<Measurement<long>> MeasureRole(NodeState state)
     {

@@ -7,21 +7,21 @@ namespace RxRaft.Hosting;
 /// <summary>The metrics of the queries that are observed at a node.</summary>
 internal static class QueryMetrics
 {
-    public static void Add(Meter meter, Func<IEnumerable<(string Part, string Query, QueryCounters Counters)>> getQueries)
+    public static void Add(Meter meter, Func<IEnumerable<(string MachineName, string Query, QueryCounters Counters)>> getQueries)
     {
         meter.CreateObservableUpDownCounter(
             "rxraft.query.observer.count", () => Measure(counters => counters.Observers), "{observer}",
-            "Local and remote observers at this node, by rxraft.part.name and rxraft.query.name");
+            "Local and remote observers at this node, by rxraft.state_machine and rxraft.query.name");
         meter.CreateObservableCounter(
             "rxraft.query.evaluations", () => Measure(counters => counters.Evaluations), "{evaluation}",
-            "Runs of a query for its observers, without those of the sweep, by rxraft.part.name and rxraft.query.name");
+            "Runs of a query for its observers, without those of the sweep, by rxraft.state_machine and rxraft.query.name");
         meter.CreateObservableCounter(
             "rxraft.query.time", () => Measure(counters => counters.Time.TotalSeconds), "s",
-            "Time spent on keeping the results of observers current, by rxraft.part.name and rxraft.query.name");
+            "Time spent on keeping the results of observers current, by rxraft.state_machine and rxraft.query.name");
 
         IEnumerable<Measurement<T>> Measure<T>(Func<QueryCounters, T> getValue) where T : struct =>
             getQueries().Select(query => new Measurement<T>(
-                getValue(query.Counters), RaftMetrics.PartTag(query.Part),
+                getValue(query.Counters), RaftMetrics.StateMachineTag(query.MachineName),
                 RaftMetrics.Tag("rxraft.query.name", query.Query is "" ? "(state)" : query.Query)));
     }
 }

@@ -26,13 +26,13 @@ internal sealed class RaftMetrics
     /// <param name="transport">The source of the transport metrics, unless it is simulated.</param>
     /// <param name="measureOutboxes">The source of the outbox metrics.</param>
     /// <param name="getQueries">The source of the metrics of observed queries.</param>
-    /// <param name="partAlarms">The kinds of alarms that parts have added.</param>
+    /// <param name="machineAlarms">The kinds of alarms that state machines have added.</param>
     /// <param name="getFeeds">Returns the number of subscribers of each feed.</param>
     public RaftMetrics(
         IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, ITransport transport,
         Func<IEnumerable<OutboxMeasurement>>? measureOutboxes = null,
-        Func<IEnumerable<(string Part, string Query, QueryCounters Counters)>>? getQueries = null,
-        IEnumerable<AlarmKind>? partAlarms = null, Func<IEnumerable<(string Part, int Subscribers)>>? getFeeds = null)
+        Func<IEnumerable<(string MachineName, string Query, QueryCounters Counters)>>? getQueries = null,
+        IEnumerable<AlarmKind>? machineAlarms = null, Func<IEnumerable<(string MachineName, int Subscribers)>>? getFeeds = null)
     {
         var meter = meterFactory.Create(new MeterOptions(MeterName)
         {
@@ -62,16 +62,17 @@ internal sealed class RaftMetrics
 
         meter.CreateObservableCounter(
             "rxraft.election.wins", () => Interlocked.Read(ref electionsWon), "{election}", "Elections won by this node");
-        NodeGauges.Add(meter, getState, partAlarms ?? []);
+        NodeGauges.Add(meter, getState, machineAlarms ?? []);
         OutboxMetrics.Add(meter, () => getState() is null || measureOutboxes is null ? [] : measureOutboxes());
         QueryMetrics.Add(meter, () => getState() is null || getQueries is null ? [] : getQueries());
         meter.CreateObservableUpDownCounter(
-            "rxraft.feed.subscriber.count", MeasureFeeds, "{subscriber}", "Local and remote subscribers at this node, by rxraft.part.name");
+            "rxraft.feed.subscriber.count", MeasureFeeds, "{subscriber}",
+            "Local and remote subscribers at this node, by rxraft.state_machine");
         if (transport is TcpTransport tcp) AddConnectionMetrics(meter, tcp, getState);
 
         IEnumerable<Measurement<long>> MeasureFeeds() =>
             from feed in getState() is null || getFeeds is null ? [] : getFeeds()
-            select new Measurement<long>(feed.Subscribers, PartTag(feed.Part));
+            select new Measurement<long>(feed.Subscribers, StateMachineTag(feed.MachineName));
     }
 
     private static void AddConnectionMetrics(Meter meter, TcpTransport transport, Func<NodeState?> getState)
@@ -117,5 +118,6 @@ internal sealed class RaftMetrics
 
     public static KeyValuePair<string, object?> Tag(string name, object value) => new(name, value);
 
-    public static KeyValuePair<string, object?> PartTag(string part) => Tag("rxraft.part.name", ClientPermissions.GetName(part));
+    public static KeyValuePair<string, object?> StateMachineTag(string name) =>
+        Tag("rxraft.state_machine", ClientPermissions.GetName(name));
 }

@@ -13,7 +13,7 @@ public sealed class CounterTests(ITestOutputHelper output)
     public void Count_survives_a_crash_of_the_leader()
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42)
-            .WithServices((node, services) => services.AddRaft(_ => { }, new CounterStateMachine()));
+            .WithServices((node, services) => services.AddRaft(_ => { }).AddStateMachine(new CounterStateMachine()));
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         Assert.Equal(1, IncrementAt(cluster, cluster.Nodes[0]));
 
@@ -31,7 +31,7 @@ public sealed class CounterTests(ITestOutputHelper output)
         var report = Swarm.Run([1, 2, 3], swarm =>
         {
             var counts = new List<long>();
-            swarm.WithNodes(services => services.AddRaft(_ => { }, new CounterStateMachine()))
+            swarm.WithNodes(services => services.AddRaft(_ => { }).AddStateMachine(new CounterStateMachine()))
                 .WithRequests(async services => counts.Add(await IncrementAsync(services)))
                 .Always("no count is given out twice", () => counts.Distinct().Count() == counts.Count)
                 .Eventually("100 visits are counted", () => counts.Count >= 100, within: TimeSpan.FromMinutes(2));

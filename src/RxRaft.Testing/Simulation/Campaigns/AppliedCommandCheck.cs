@@ -5,24 +5,23 @@ namespace RxRaft.Testing;
 
 /// <summary>Checks what clients were told about their commands and streams against the calls of the state machine that it wraps.</summary>
 /// <remarks>It recognizes a command by its bytes. So it skips commands that a workload has generated twice, or a timer has.</remarks>
-internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine)
-    : StateMachineWrapper<TState, TCommand, TResult>(stateMachine)
+internal sealed class AppliedCommandCheck<TState>(RaftStateMachine<TState> stateMachine) : StateMachineWrapper<TState>(stateMachine)
 {
-    private readonly Dictionary<LogIndex, TCommand> applied = [];       // by any node
-    private readonly Dictionary<LogIndex, TResult> results = [];
+    private readonly Dictionary<LogIndex, ICommand<TState>> applied = [];       // by any node
+    private readonly Dictionary<LogIndex, object?> results = [];
     private readonly SortedDictionary<LogIndex, ApplyContext> contexts = [];
     private readonly System.Collections.Generic.HashSet<string> timerCommands = [];
-    private readonly List<TCommand> proposed = [];
-    private readonly List<(TCommand[] Commands, int Certain, int Possible)> streams = [];
-    private readonly List<(TCommand Command, bool IsCertain, bool IsPossible)> requests = [];
+    private readonly List<ICommand<TState>> proposed = [];
+    private readonly List<(ICommand<TState>[] Commands, int Certain, int Possible)> streams = [];
+    private readonly List<(ICommand<TState> Command, bool IsCertain, bool IsPossible)> requests = [];
 
     /// <summary>The commands that any node has applied without an exception.</summary>
-    public IReadOnlyDictionary<LogIndex, TCommand> Applied => applied;
+    public IReadOnlyDictionary<LogIndex, ICommand<TState>> Applied => applied;
 
     /// <summary>The same commands in their order, each with its context.</summary>
-    public IEnumerable<(TCommand Command, ApplyContext Context)> Log => contexts.Select(entry => (applied[entry.Key], entry.Value));
+    public IEnumerable<(ICommand<TState> Command, ApplyContext Context)> Log => contexts.Select(entry => (applied[entry.Key], entry.Value));
 
-    public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
+    internal override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
         if (context.IsLookahead) AddTimer(command);      // a leader tries each one before it appends it
 
@@ -31,23 +30,23 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
 
         // The check of determinism repeats the call, with other orders and under another culture.
         applied.TryAdd(context.Index, command);
-        results.TryAdd(context.Index, result.Result);
+        results.TryAdd(context.Index, result.Result.Value);
         contexts.TryAdd(context.Index, context);
         return result;
     }
 
     /// <summary>Checks a history. Only an independent model without timers allows a search that ignores the order of the log.</summary>
-    public LinearizabilityResult<TCommand, TResult> CheckLinearizability(
-        History<TCommand, TResult> history, WorkloadDefinition<TState, TCommand, TResult> definition) =>
+    public LinearizabilityResult<ICommand<TState>, object?> CheckLinearizability(
+        History<ICommand<TState>, object?> history, Workload<TState> definition) =>
         definition.Model is { } model && timerCommands.Count == 0
-            ? LinearizabilityChecker.CheckWithHint(RemoveUnapplied(history), model, results.Values)
-            : new LogOrderCheck<TState, TCommand, TResult>(definition, this).Check(history);
+            ? LinearizabilityChecker.CheckWithHint(RemoveUnapplied(history), new WorkloadModel<TState>(model), results.Values)
+            : new LogOrderCheck<TState>(definition, this).Check(history);
 
     /// <summary>Records the command of a timer, which may be applied any number of times.</summary>
-    public void AddTimer(TCommand command) => timerCommands.Add(GetAppliedBytes(command));
+    public void AddTimer(ICommand<TState> command) => timerCommands.Add(GetAppliedBytes(command));
 
     /// <summary>Describes a command that no timer has, and that was applied more often than requested; null if there is none.</summary>
-    public string? FindUnrequested(History<TCommand, TResult> history)
+    public string? FindUnrequested(History<ICommand<TState>, object?> history)
     {
         var requested = history.Operations.ToLookup(operation => GetBytes(operation.Command));
         return applied.Values.GroupBy(GetAppliedBytes)
@@ -57,42 +56,42 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
     }
 
     /// <summary>Whether a command with this result is the one that was applied at an index. Compares by value.</summary>
-    public bool WasApplied(LogIndex index, TCommand command, TResult result) =>
+    public bool WasApplied(LogIndex index, ICommand<TState> command, object? result) =>
         applied.TryGetValue(index, out var actual) && AreEqual(actual, command) && AreEqual(results[index], result);
 
     /// <summary>Records a command of any client.</summary>
-    public void AddCommand(TCommand command) => proposed.Add(command);
+    public void AddCommand(ICommand<TState> command) => proposed.Add(command);
 
     /// <summary>Records a stream that has ended.</summary>
     /// <param name="commands">Its commands, in their order.</param>
     /// <param name="certain">The number of results that it has delivered.</param>
     /// <param name="possible">The highest number of commands that it says may have been applied.</param>
-    public void AddStream(TCommand[] commands, int certain, int possible) => streams.Add((commands, certain, possible));
+    public void AddStream(ICommand<TState>[] commands, int certain, int possible) => streams.Add((commands, certain, possible));
 
     /// <summary>Records a request that has ended, with all its repetitions.</summary>
     /// <param name="command">Its command.</param>
     /// <param name="isCertain">Whether its client was told that it was applied.</param>
     /// <param name="isPossible">False if its client was told that it had no effect.</param>
-    public void AddRequest(TCommand command, bool isCertain, bool isPossible) => requests.Add((command, isCertain, isPossible));
+    public void AddRequest(ICommand<TState> command, bool isCertain, bool isPossible) => requests.Add((command, isCertain, isPossible));
 
     /// <summary>Removes as many operations with an unknown outcome as no node has applied. The real order stays a valid one.</summary>
     /// <remarks>
     /// The search for an order would try all subsets of them. Of equal commands the earliest stay, because they can replace the later ones.
     /// </remarks>
-    public History<TCommand, TResult> RemoveUnapplied(History<TCommand, TResult> history)
+    public History<ICommand<TState>, object?> RemoveUnapplied(History<ICommand<TState>, object?> history)
     {
         var (appliedCounts, unapplied) = (applied.Values.CountBy(GetAppliedBytes).ToDictionary(), Set<int>());
         foreach (var same in history.Operations.GroupBy(operation => GetBytes(operation.Command)))
         {
-            var unknown = same.Where(operation => operation.Outcome is OperationOutcome<TResult>.Unknown).ToList();
+            var unknown = same.Where(operation => operation.Outcome is OperationOutcome<object?>.Unknown).ToList();
             var unansweredCount = appliedCounts.GetValueOrDefault(same.Key) - (same.Count() - unknown.Count);
             unapplied = unapplied.AddRange(unknown.Skip(unansweredCount).Select(operation => operation.InvocationIndex));
         }
 
-        var (result, invocations) = (History<TCommand, TResult>.Empty, new Dictionary<int, int>());
+        var (result, invocations) = (History<ICommand<TState>, object?>.Empty, new Dictionary<int, int>());
         foreach (var (index, clientEvent) in history.Events.AsEnumerable().Index())
         {
-            if (clientEvent is HistoryEvent<TCommand, TResult>.Invoked) invocations[clientEvent.Client] = index;
+            if (clientEvent is HistoryEvent<ICommand<TState>, object?>.Invoked) invocations[clientEvent.Client] = index;
             if (!unapplied.Contains(invocations[clientEvent.Client])) result = result.Add(clientEvent);
         }
 
@@ -155,11 +154,11 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
         return prefix.Any(command => command.Number >= possible) ? "a command was applied although its stream has excluded that" : null;
     }
 
-    private (ILookup<string, TCommand> Copies, ILookup<string, LogIndex> Indexes) CreateLookups() =>
+    private (ILookup<string, ICommand<TState>> Copies, ILookup<string, LogIndex> Indexes) CreateLookups() =>
         (proposed.ToLookup(GetBytes), applied.ToLookup(entry => GetAppliedBytes(entry.Value), entry => entry.Key));
 
     /// <summary>A node gets a copy of the command, whose bytes may differ: for example in the order of a hash collection.</summary>
-    public string GetBytes(TCommand command) => GetAppliedBytes(CommandSerializer.Deserialize(CommandSerializer.ToBytes(command)));
+    public string GetBytes(ICommand<TState> command) => GetAppliedBytes(CommandSerializer.Deserialize(CommandSerializer.ToBytes(command)));
 
-    public string GetAppliedBytes(TCommand command) => Convert.ToBase64String(CommandSerializer.ToBytes(command).Span);
+    public string GetAppliedBytes(ICommand<TState> command) => Convert.ToBase64String(CommandSerializer.ToBytes(command).Span);
 }

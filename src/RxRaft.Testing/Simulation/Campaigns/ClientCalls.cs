@@ -7,7 +7,7 @@ namespace RxRaft.Testing;
 
 /// <summary>Makes the calls of simulated clients, turns their exceptions into outcomes, and checks when they end.</summary>
 /// <remarks>A call must end when its node stops, and at the node's request timeout, but must not time out before that.</remarks>
-internal sealed class ClientCalls<TState, TCommand, TResult>
+internal sealed class ClientCalls<TState>
 {
     /// <summary>A node counts its timeouts in ticks. This is more than two of them.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(50);
@@ -31,52 +31,53 @@ internal sealed class ClientCalls<TState, TCommand, TResult>
     /// <summary>The first call that has ended at a wrong time, or whatever was passed to <see cref="Fail"/> before.</summary>
     public Option<SimulationFailure> Failure { get; private set; }
 
-    public Task<RequestOutcome<TResult>> Read(NodeId target, Func<TState, TResult> query) =>
+    public Task<RequestOutcome<object?>> Read(NodeId target, Func<TState, object?> query) =>
         Call(target, (node, token) => ToOutcome(node.ReadAsync(query, token)));
 
-    public Task<RequestOutcome<TResult>> Propose(NodeId target, TCommand command) =>
-        Call(target, (node, token) => ToOutcome(node.ProposeAsync(command, token)));
+    public Task<RequestOutcome<object?>> Propose(NodeId target, ICommand<TState> command) =>
+        Call(target, (node, token) => ToOutcome(node.Client.ProposeAsync(command, token)));
 
     /// <param name="lifetime">The shortest lifetime of keys at any node. A call may time out after a third of it, by a fast clock.</param>
-    public Task<RequestOutcome<TResult>> Propose(NodeId target, TCommand command, string key, TimeSpan lifetime) =>
-        Call(target, (node, token) => ToOutcome(node.ProposeAsync(command, key, token)), earliestTimeout: lifetime / 4);
+    public Task<RequestOutcome<object?>> Propose(NodeId target, ICommand<TState> command, string key, TimeSpan lifetime) =>
+        Call(target, (node, token) => ToOutcome(node.Client.ProposeAsync(command, key, token)), earliestTimeout: lifetime / 4);
 
-    public Task<RequestOutcome<TResult>> TryPropose(NodeId target, TCommand command) =>
-        Call(target, (node, token) => node.TryProposeAsync(command, token));
+    public Task<RequestOutcome<object?>> TryPropose(NodeId target, ICommand<TState> command) =>
+        Call(target, async (node, token) =>
+            (await node.Client.TryProposeAsync(command, token).ContinueInline()).Map(result => result.Value));
 
     public void Fail(string detail) =>
         Failure |= new SimulationFailure(SimulationFailure.RequestOutcome, $"{detail}, at {Transcript.FormatTime(cluster.Now)}");
 
-    private static async Task<RequestOutcome<TResult>> ToOutcome(Task<TResult> call) =>
-        new RequestOutcome<TResult>.Applied(await call.ContinueInline());
+    private static async Task<RequestOutcome<object?>> ToOutcome(Task<object?> call) =>
+        new RequestOutcome<object?>.Applied(await call.ContinueInline());
 
-    private async Task<RequestOutcome<TResult>> Call(
-        NodeId target, Func<RaftNode<TState, TCommand, TResult>, CancellationToken, Task<RequestOutcome<TResult>>> send,
+    private async Task<RequestOutcome<object?>> Call(
+        NodeId target, Func<StateMachineNode<TState>, CancellationToken, Task<RequestOutcome<object?>>> send,
         TimeSpan? earliestTimeout = null)
     {
-        var (node, start) = (cluster.GetNode<TState, TCommand, TResult>(target), cluster.Now);
+        var (node, start) = (cluster.GetStateMachine<TState>(target), cluster.Now);
         using var cancellation = new CancellationTokenSource();
         using var timer = cluster.Schedule(patience, cancellation.Cancel);
-        RequestOutcome<TResult> outcome = new RequestOutcome<TResult>.Unknown();
+        RequestOutcome<object?> outcome = new RequestOutcome<object?>.Unknown();
         var hasTimedOut = false;
         try
         {
             outcome = await send(node, cancellation.Token).ContinueInline();
-            hasTimedOut = outcome is RequestOutcome<TResult>.Unknown { TimeoutCause: not null };
+            hasTimedOut = outcome is RequestOutcome<object?>.Unknown { TimeoutCause: not null };
         }
         catch (RaftRequestException failure)
         {
             // The checks of the history then verify what IsRetrySafe promises.
-            if (failure.IsRetrySafe) outcome = new RequestOutcome<TResult>.Rejected(failure.Cause, failure.Message);
+            if (failure.IsRetrySafe) outcome = new RequestOutcome<object?>.Rejected(failure.Cause, failure.Message);
             hasTimedOut = failure.TimeoutCause is not null;
         }
         catch (ResultLostException failure)
         {
-            outcome = new RequestOutcome<TResult>.ResultLost(failure.Message);
+            outcome = new RequestOutcome<object?>.ResultLost(failure.Message);
         }
         catch (CommandFailedException failure) when (ChangedRuleException.IsCauseOf(failure))
         {
-            outcome = new RequestOutcome<TResult>.Failed(failure.ExceptionType, failure.Message);
+            outcome = new RequestOutcome<object?>.Failed(failure.ExceptionType, failure.Message);
         }
         catch (OperationCanceledException)
         {
@@ -91,7 +92,7 @@ internal sealed class ClientCalls<TState, TCommand, TResult>
         return outcome;
     }
 
-    private void CheckDuration(RaftNode node, TimeSpan start, bool hasTimedOut, TimeSpan? earliestTimeout)
+    private void CheckDuration(StateMachineNode node, TimeSpan start, bool hasTimedOut, TimeSpan? earliestTimeout)
     {
         var (duration, options) = ((cluster.Now - start) * cluster.GetClockRate(node.Id), node.Runtime.Options);
         var timeout = RequestTimeouts.FindLimit(options.RequestTimeout);

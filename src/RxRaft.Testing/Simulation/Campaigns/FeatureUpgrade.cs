@@ -53,7 +53,8 @@ internal sealed class FeatureUpgrade
 
     /// <summary>Whether the leader has committed the new level.</summary>
     public bool IsComplete(SimulatedCluster current) =>
-        current.Leader.Exists(leader => current.GetState(leader).CommittedMetadata.FeatureLevel == versions.NewLevel);
+        current.Leader.Exists(leader =>
+            current.GetState(leader).CommittedMetadata.GetFeatureLevel(versions.MachineName) == versions.NewLevel);
 
     private void Deploy(NodeId node, bool isNew, bool holds) => cluster.Redeploy(node, () =>
     {
@@ -71,5 +72,5 @@ internal sealed class FeatureUpgrade
             versions.Fail($"{after.Self} has raised the level, although {TextFormat.Nodes(unready)} had the old program or a hold");
     }
 
-    private bool HasNewLevel(NodeState state) => state.Configuration.Metadata.FeatureLevel == versions.NewLevel;
+    private bool HasNewLevel(NodeState state) => state.Configuration.Metadata.GetFeatureLevel(versions.MachineName) == versions.NewLevel;
 }

@@ -6,16 +6,16 @@ using System.Text;
 namespace RxRaft.Testing;
 
 /// <summary>A replicated key-value store of strings: <see cref="KeyValueModel"/> with serialization.</summary>
-internal sealed class KeyValueStateMachine : IStateMachine<StringMap, KeyValueCommand, Option<string>>
+internal sealed class KeyValueStateMachine : RaftStateMachine<StringMap>
 {
     /// <summary>The only instance.</summary>
     public static readonly KeyValueStateMachine Instance = new();
 
     /// <summary>The empty store.</summary>
-    public StringMap InitialState => KeyValueModel.Instance.InitialState;
+    public override StringMap InitialState => KeyValueModel.Instance.InitialState;
 
     /// <summary>Writes the number of keys, then each key with its value.</summary>
-    public ISerializer<StringMap> StateSerializer { get; } = new BinarySerializer<StringMap>(
+    private static readonly BinarySerializer<StringMap> States = new(
         (writer, store) =>
         {
             writer.Write(store.Count);
@@ -28,41 +28,30 @@ internal sealed class KeyValueStateMachine : IStateMachine<StringMap, KeyValueCo
         reader => new(Enumerable.Range(0, reader.ReadInt32())
             .Select(_ => (reader.ReadString(), reader.ReadString())).ToArray()));
 
-    /// <summary>Writes the kind of the command, then the same fields for every kind.</summary>
-    public ISerializer<KeyValueCommand> CommandSerializer { get; } = new BinarySerializer<KeyValueCommand>(
+    private static readonly object[] Serializers =
+    [
+        States,
+        new BinarySerializer<Option<string>>(WriteOption, ReadOption),
+        ForCommand(_ => (None, ""), (key, _, _) => new KeyValueCommand.Get(key)),
+        ForCommand(put => (None, put.Value), (key, _, value) => new KeyValueCommand.Put(key, value)),
+        ForCommand(append => (None, append.Value), (key, _, value) => new KeyValueCommand.Append(key, value)),
+        ForCommand(cas => (cas.Expected, cas.Value), (key, expected, value) => new KeyValueCommand.CompareAndSet(key, expected, value)),
+        ForCommand(_ => (None, ""), (key, _, _) => new KeyValueCommand.Delete(key)),
+    ];
+
+    /// <remarks>Not JSON, because swarms spend much of their time here.</remarks>
+    protected override ISerializer<T>? CreateSerializer<T>() => Serializers.OfType<ISerializer<T>>().FirstOrDefault();
+
+    private static BinarySerializer<T> ForCommand<T>(Func<T, (Option<string>, string)> split, Func<string, Option<string>, string, T> join)
+        where T : KeyValueCommand => new(
         (writer, command) =>
         {
-            var (kind, expected, value) = command switch
-            {
-                KeyValueCommand.Get => (0, None, ""),
-                KeyValueCommand.Put put => (1, None, put.Value),
-                KeyValueCommand.Append append => (2, None, append.Value),
-                KeyValueCommand.CompareAndSet cas => (3, cas.Expected, cas.Value),
-                KeyValueCommand.Delete => (4, Option<string>.None, ""),
-                _ => throw Unreachable.Case(command),
-            };
-            writer.Write(kind);
+            var (expected, value) = split(command);
             writer.Write(command.Key);
             WriteOption(writer, expected);
             writer.Write(value);
         },
-        reader => (reader.ReadInt32(), reader.ReadString(), ReadOption(reader), reader.ReadString()) switch
-        {
-            (0, var key, _, _) => new KeyValueCommand.Get(key),
-            (1, var key, _, var value) => new KeyValueCommand.Put(key, value),
-            (2, var key, _, var value) => new KeyValueCommand.Append(key, value),
-            (3, var key, var expected, var value) => new KeyValueCommand.CompareAndSet(key, expected, value),
-            var (kind, key, _, _) =>
-                kind == 4 ? new KeyValueCommand.Delete(key) : throw new InvalidDataException($"unknown command kind {kind}"),
-        });
-
-    /// <summary>Writes whether there is a value, then the value.</summary>
-    public ISerializer<Option<string>> ResultSerializer { get; } = new BinarySerializer<Option<string>>(WriteOption, ReadOption);
-
-    /// <summary>Applies a command as <see cref="KeyValueModel"/> does.</summary>
-    public (StringMap State, Option<string> Result) Apply(
-        StringMap state, KeyValueCommand command, ApplyContext context) =>
-            KeyValueModel.Instance.Apply(state, command);
+        reader => join(reader.ReadString(), ReadOption(reader), reader.ReadString()));
 
     private static void WriteOption(BinaryWriter writer, Option<string> value)
     {

@@ -9,21 +9,20 @@ namespace RxRaft.Testing;
 /// without nodes, snapshots or sessions. Each operation then needs a step with its result, after those of all operations that had
 /// returned before it began. Taken in the order of their returns, each can have the earliest such step, so no search is needed.
 /// </remarks>
-internal sealed class LogOrderCheck<TState, TCommand, TResult>(
-    WorkloadDefinition<TState, TCommand, TResult> definition, AppliedCommandCheck<TState, TCommand, TResult> applied)
+internal sealed class LogOrderCheck<TState>(Workload<TState> definition, AppliedCommandCheck<TState> applied)
 {
     /// <param name="State">After the step.</param>
     /// <param name="Bytes">Those of its command; null for the initial state, and for a new feature level.</param>
-    private sealed record Step(TState State, string? Bytes = null, TResult? Result = default);
+    private sealed record Step(TState State, string? Bytes = null, object? Result = default);
 
-    public LinearizabilityResult<TCommand, TResult> Check(History<TCommand, TResult> history)
+    public LinearizabilityResult<ICommand<TState>, object?> Check(History<ICommand<TState>, object?> history)
     {
         var steps = Replay().ToList();
         var isTaken = new bool[steps.Count];
-        var placed = new List<(Operation<TCommand, TResult> Operation, int Step, bool IsRead)>();
+        var placed = new List<(Operation<ICommand<TState>, object?> Operation, int Step, bool IsRead)>();
         foreach (var operation in history.Operations.OrderBy(operation => operation.ReturnIndex))
         {
-            if (operation.Outcome is not OperationOutcome<TResult>.Returned(var result, _)) break;
+            if (operation.Outcome is not OperationOutcome<object?>.Returned(var result, _)) break;
 
             var (bytes, read) = (applied.GetBytes(operation.Command), FindRead(operation.Command));
             var lastSeen = placed.Where(other => other.Operation.ReturnIndex < operation.InvocationIndex)
@@ -40,22 +39,28 @@ internal sealed class LogOrderCheck<TState, TCommand, TResult>(
 
         return applied.FindUnrequested(history) is { } surplus
             ? Fail([], surplus)
-            : new LinearizabilityResult<TCommand, TResult>.Linearizable(GetOrder());
+            : new LinearizabilityResult<ICommand<TState>, object?>.Linearizable(GetOrder());
 
-        IReadOnlyList<Operation<TCommand, TResult>> GetOrder() =>
+        IReadOnlyList<Operation<ICommand<TState>, object?>> GetOrder() =>
             placed.OrderBy(place => (place.Step, place.IsRead)).Select(place => place.Operation).ToValueList();
 
-        LinearizabilityResult<TCommand, TResult> Fail(Operation<TCommand, TResult>[] blocked, string explanation) =>
-            new LinearizabilityResult<TCommand, TResult>.NotLinearizable(GetOrder(), blocked.ToValueList(), explanation);
+        LinearizabilityResult<ICommand<TState>, object?> Fail(Operation<ICommand<TState>, object?>[] blocked, string explanation) =>
+            new LinearizabilityResult<ICommand<TState>, object?>.NotLinearizable(GetOrder(), blocked.ToValueList(), explanation);
     }
 
-    private static bool AreEqual(TResult? first, TResult? second) => ValueComparer<TResult>.Default.Equals(first, second);
+    private static bool AreEqual(object? first, object? second) => ValueComparer<object?>.Default.Equals(first, second);
 
     /// <returns>Null unless the command only reads.</returns>
-    private Func<TState, TResult>? FindRead(TCommand command) =>
-        definition.QueryFor(command).Case is not Func<TState, TResult> query ? null
+    private Func<TState, object?>? FindRead(ICommand<TState> command) =>
+        definition.QueryFor(command) is not { } query ? null
         : definition.Model is { } model ? state => model.Apply(state, command).Result
         : query;
+
+    private (TState, object?) Apply(TState state, ICommand<TState> command, ApplyContext context)
+    {
+        var (next, result) = definition.StateMachine.Apply(state, command, context);
+        return (next, result.Value);
+    }
 
     private IEnumerable<Step> Replay()
     {
@@ -67,7 +72,7 @@ internal sealed class LogOrderCheck<TState, TCommand, TResult>(
             while (level < context.FeatureLevel) yield return new(state = machine.UpgradeState(state, ++level));
 
             var bytes = applied.GetAppliedBytes(command);
-            (state, var result) = model?.Apply(state, command) ?? machine.Apply(state, command, context);
+            (state, var result) = model?.Apply(state, command) ?? Apply(state, command, context);
             yield return new(state, bytes, result);
         }
 

@@ -6,6 +6,9 @@ namespace RxRaft.Testing;
 /// <summary>An old and a new version of a program, whatever the types of its state machine are.</summary>
 internal interface IProgramVersions
 {
+    /// <summary>The name of the state machine in the protocol.</summary>
+    string MachineName { get; }
+
     /// <summary>The feature level that only the new version has.</summary>
     int NewLevel { get; }
 
@@ -21,23 +24,25 @@ internal interface IProgramVersions
 /// At its level, the new version has a changed rule: it refuses the command at every eighth index. So a node that uses a wrong level gets
 /// another state. It also declares about a quarter of all commands as new, so that they must not be applied below that level.
 /// </remarks>
-internal sealed class ProgramVersions<TState, TCommand, TResult> : IProgramVersions
+internal sealed class ProgramVersions<TState> : IProgramVersions
 {
     private readonly Dictionary<LogIndex, int> appliedLevels = [];
     private readonly Dictionary<string, int> neededLevels = [];     // by the bytes of a command: the lowest with which it was proposed
 
-    public ProgramVersions(IStateMachine<TState, TCommand, TResult> stateMachine)
+    public ProgramVersions(RaftStateMachine<TState> stateMachine)
     {
         NewLevel = stateMachine.MaxFeatureLevel + 1;
         Old = new Version(stateMachine, this, NewLevel - 1);
         New = new Version(stateMachine, this, NewLevel);
     }
 
+    public string MachineName => New.ProtocolName;
+
     public int NewLevel { get; }
 
-    public IStateMachine<TState, TCommand, TResult> Old { get; }
+    public RaftStateMachine<TState> Old { get; }
 
-    public IStateMachine<TState, TCommand, TResult> New { get; }
+    public RaftStateMachine<TState> New { get; }
 
     public Option<SimulationFailure> Failure { get; private set; }
 
@@ -45,24 +50,23 @@ internal sealed class ProgramVersions<TState, TCommand, TResult> : IProgramVersi
 
     public void Fail(string detail) => Failure |= new SimulationFailure(SimulationFailure.FeatureLevels, detail);
 
-    private sealed class Version(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ProgramVersions<TState, TCommand, TResult> versions, int maxLevel)
-        : StateMachineWrapper<TState, TCommand, TResult>(stateMachine)
+    private sealed class Version(RaftStateMachine<TState> stateMachine, ProgramVersions<TState> versions, int maxLevel)
+        : StateMachineWrapper<TState>(stateMachine)
     {
         private int proposalCount;
 
         public override int MaxFeatureLevel => maxLevel;
 
         /// <remarks>It counts instead of looking at the command, so that it also suits a workload that always sends the same one.</remarks>
-        public override int GetFeatureLevel(TCommand command)
+        internal override int GetNeededLevel(ICommand<TState> command)
         {
-            var level = maxLevel == versions.NewLevel && ++proposalCount % 4 == 0 ? maxLevel : base.GetFeatureLevel(command);
+            var level = maxLevel == versions.NewLevel && ++proposalCount % 4 == 0 ? maxLevel : base.GetNeededLevel(command);
             var bytes = GetBytes(command);
             versions.neededLevels[bytes] = Math.Min(level, versions.neededLevels.GetValueOrDefault(bytes, level));
             return level;
         }
 
-        public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
+        internal override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
         {
             if (context.IsLookahead) return base.Apply(state, command, context);
 
@@ -81,11 +85,11 @@ internal sealed class ProgramVersions<TState, TCommand, TResult> : IProgramVersi
         public override TState UpgradeState(TState state, int featureLevel) =>
             featureLevel == versions.NewLevel ? state : base.UpgradeState(state, featureLevel);
 
-        private string GetBytes(TCommand command) => Convert.ToBase64String(CommandSerializer.ToBytes(command).Span);
+        private string GetBytes(ICommand<TState> command) => Convert.ToBase64String(CommandSerializer.ToBytes(command).Span);
     }
 }
 
-/// <summary>The changed rule of <see cref="ProgramVersions{TState, TCommand, TResult}"/> has refused a command.</summary>
+/// <summary>The changed rule of <see cref="ProgramVersions{TState}"/> has refused a command.</summary>
 [SuppressMessage("Design", "CA1064", Justification = "It never leaves the simulation.")]
 internal sealed class ChangedRuleException() : Exception("the changed rule of the simulated next version refuses the command")
 {

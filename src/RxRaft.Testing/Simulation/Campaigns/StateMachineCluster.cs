@@ -9,9 +9,7 @@ namespace RxRaft.Testing;
 /// A simulated cluster with a replicated state machine. It checks that all nodes apply the same sequence of states.
 /// </summary>
 /// <typeparam name="TState">The state of the state machine.</typeparam>
-/// <typeparam name="TCommand">The commands that clients propose.</typeparam>
-/// <typeparam name="TResult">The results that clients receive.</typeparam>
-internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
+internal class StateMachineCluster<TState> : IDisposable
 {
     private readonly Dictionary<LogIndex, TState> statesByIndex = [];
     private readonly IEqualityComparer<TState> stateComparer;
@@ -23,7 +21,7 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
     /// <param name="scheduler">A virtual-time scheduler, such as <c>HistoricalScheduler</c>.</param>
     /// <param name="stateComparer">Compares the states of different nodes. By default by value.</param>
     public StateMachineCluster(
-        SimulatedClusterOptions options, IStateMachine<TState, TCommand, TResult> stateMachine, IScheduler scheduler,
+        SimulatedClusterOptions options, RaftStateMachine<TState> stateMachine, IScheduler scheduler,
         IEqualityComparer<TState>? stateComparer = null)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -50,7 +48,7 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
 
     /// <summary>Gets a running node, to propose commands to it or read from it.</summary>
     /// <exception cref="InvalidOperationException">The node is not running.</exception>
-    public RaftNode<TState, TCommand, TResult> this[NodeId node] => Cluster.GetNode<TState, TCommand, TResult>(node);
+    public StateMachineNode<TState> this[NodeId node] => Cluster.GetStateMachine<TState>(node);
 
     /// <summary>Returns whether the nodes have had this state after an entry.</summary>
     public bool WasApplied(LogIndex index, TState state) =>

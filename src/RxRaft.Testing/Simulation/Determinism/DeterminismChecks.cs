@@ -2,7 +2,7 @@ using System.Collections.Generic;
 
 namespace RxRaft.Testing;
 
-/// <summary>Connects the nodes of a cluster to one <see cref="DeterminismCheck{TState, TCommand, TResult}"/> per state machine.</summary>
+/// <summary>Connects the nodes of a cluster to one <see cref="DeterminismCheck{TState}"/> per state machine.</summary>
 internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMachineDecorator
 {
     private readonly Dictionary<object, object> checks = new(ReferenceEqualityComparer.Instance);
@@ -31,30 +31,28 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
         checks.Clear();
     }
 
-    public IStateMachine<TState, TCommand, TResult> Decorate<TState, TCommand, TResult>(
-        NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine)
+    public RaftStateMachine<TState> Decorate<TState>(NodeId node, RaftStateMachine<TState> stateMachine)
     {
         if (!IsNeeded(stateMachine)) return stateMachine;
 
-        if (checks.GetValueOrDefault(stateMachine) is not SharedCheck<TState, TCommand, TResult> check)
+        if (checks.GetValueOrDefault(stateMachine) is not SharedCheck<TState> check)
             checks[stateMachine] = check = new(stateMachine, properties);
-        return new CheckedStateMachine<TState, TCommand, TResult>(node, stateMachine, check);
+        return new CheckedStateMachine<TState>(node, stateMachine, check);
     }
 
     /// <summary>The first node that comes to a command checks it. Every other node, and every replay, must agree with that one.</summary>
-    private sealed class SharedCheck<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ClusterProperties properties)
+    private sealed class SharedCheck<TState>(RaftStateMachine<TState> stateMachine, ClusterProperties properties)
     {
         /// <summary>A check reads the whole state. So one entry is skipped per this number of values in the state.</summary>
         private const int ValuesPerEntry = 1_000;
 
-        private readonly DeterminismCheck<TState, TCommand, TResult> check = new(
+        private readonly DeterminismCheck<TState> check = new(
             stateMachine, CheckDepth.AllStates, detail => properties.Report(SimulationFailure.Determinism, detail), ReversedTrieNode.Tries);
 
-        private readonly Dictionary<LogIndex, (NodeId, DeterminismCheck<TState, TCommand, TResult>.Execution)> firstExecutions = [];
+        private readonly Dictionary<LogIndex, (NodeId, DeterminismCheck<TState>.Execution)> firstExecutions = [];
         private LogIndex nextCheck;
 
-        public (TState State, TResult Result) Apply(NodeId node, TState state, TCommand command, ApplyContext context)
+        public (TState State, RaftResult Result) Apply(NodeId node, TState state, ICommand<TState> command, ApplyContext context)
         {
             var isKnown = firstExecutions.TryGetValue(context.Index, out var first);
             if (properties.Violation.IsSome || (!isKnown && context.Index < nextCheck)) return stateMachine.Apply(state, command, context);
@@ -69,11 +67,10 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
         public TState Change(TState state, Func<TState, TState> change, string method) => check.Change(state, change, method);
     }
 
-    private sealed class CheckedStateMachine<TState, TCommand, TResult>(
-        NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine, SharedCheck<TState, TCommand, TResult> check)
-        : StateMachineWrapper<TState, TCommand, TResult>(stateMachine)
+    private sealed class CheckedStateMachine<TState>(NodeId node, RaftStateMachine<TState> stateMachine, SharedCheck<TState> check)
+        : StateMachineWrapper<TState>(stateMachine)
     {
-        public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) =>
+        internal override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context) =>
             context.IsLookahead ? base.Apply(state, command, context) : check.Apply(node, state, command, context);
 
         public override TState UpgradeState(TState state, int featureLevel) =>

@@ -51,15 +51,13 @@ internal sealed class ApplyCost(PausingScheduler thread, IScheduler clock)
 
     private sealed class Decorator(ApplyCost cost, IStateMachineDecorator? inner) : IStateMachineDecorator
     {
-        public IStateMachine<TState, TCommand, TResult> Decorate<TState, TCommand, TResult>(
-            NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine) =>
-            new SlowStateMachine<TState, TCommand, TResult>(cost, inner?.Decorate(node, stateMachine) ?? stateMachine);
+        public RaftStateMachine<TState> Decorate<TState>(NodeId node, RaftStateMachine<TState> stateMachine) =>
+            new SlowStateMachine<TState>(cost, inner?.Decorate(node, stateMachine) ?? stateMachine);
     }
 
-    private sealed class SlowStateMachine<TState, TCommand, TResult>(ApplyCost cost, IStateMachine<TState, TCommand, TResult> inner)
-        : StateMachineWrapper<TState, TCommand, TResult>(inner)
+    private sealed class SlowStateMachine<TState>(ApplyCost cost, RaftStateMachine<TState> inner) : StateMachineWrapper<TState>(inner)
     {
-        public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
+        internal override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
         {
             cost.OnCommand();
             return base.Apply(state, command, context);

@@ -30,7 +30,10 @@ public sealed record NetworkFaults
     /// </summary>
     public static readonly NetworkFaults Unreliable = None with
     {
-        MaxLatency = TimeSpan.FromMilliseconds(27), LossProbability = 0.1, DuplicationProbability = 0.1,
-        ReorderingProbability = 0.2, MaxReorderingDelay = TimeSpan.FromMilliseconds(200),
+        MaxLatency = TimeSpan.FromMilliseconds(27),
+        LossProbability = 0.1,
+        DuplicationProbability = 0.1,
+        ReorderingProbability = 0.2,
+        MaxReorderingDelay = TimeSpan.FromMilliseconds(200),
     };
 }

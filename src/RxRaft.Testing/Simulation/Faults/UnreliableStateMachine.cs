@@ -6,15 +6,14 @@ namespace RxRaft.Testing;
 /// <param name="stateMachine">The real state machine.</param>
 /// <param name="lossProbability">The probability for each snapshot and each result, from 0 to 1.</param>
 /// <param name="random">Selects the snapshots.</param>
-internal sealed class UnreliableStateMachine<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> stateMachine, double lossProbability, SeededRandom random)
-    : StateMachineWrapper<TState, TCommand, TResult>(stateMachine), ISerializer<TState>
+internal sealed class UnreliableStateMachine<TState>(RaftStateMachine<TState> stateMachine, double lossProbability, SeededRandom random)
+    : StateMachineWrapper<TState>(stateMachine), ISerializer<TState>
 {
     private bool isReliable;
 
-    public override ISerializer<TState> StateSerializer => lossProbability == 0 ? base.StateSerializer : this;
+    internal override ISerializer<TState> StateSerializer => lossProbability == 0 ? base.StateSerializer : this;
 
-    public override ISerializer<TResult> ResultSerializer =>
+    internal override ISerializer<RaftResult> ResultSerializer =>
         lossProbability == 0 ? base.ResultSerializer : new FailingSerializer(base.ResultSerializer, DrawFailure);
 
     /// <summary>Lets both serializers work from now on.</summary>
@@ -27,14 +26,14 @@ internal sealed class UnreliableStateMachine<TState, TCommand, TResult>(
 
     private bool DrawFailure() => !isReliable && random.NextBool(lossProbability);
 
-    private sealed class FailingSerializer(ISerializer<TResult> inner, Func<bool> drawFailure) : ISerializer<TResult>
+    private sealed class FailingSerializer(ISerializer<RaftResult> inner, Func<bool> drawFailure) : ISerializer<RaftResult>
     {
-        public void Serialize(TResult value, IBufferWriter<byte> writer)
+        public void Serialize(RaftResult value, IBufferWriter<byte> writer)
         {
             if (drawFailure()) throw new InvalidOperationException("an injected fault");
             inner.Serialize(value, writer);
         }
 
-        public TResult Deserialize(ReadOnlyMemory<byte> bytes) => inner.Deserialize(bytes);
+        public RaftResult Deserialize(ReadOnlyMemory<byte> bytes) => inner.Deserialize(bytes);
     }
 }

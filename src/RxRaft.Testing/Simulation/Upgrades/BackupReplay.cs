@@ -4,8 +4,8 @@ using static RxRaft.Testing.VersionComparison;
 namespace RxRaft.Testing;
 
 /// <summary>Replays a backup with two versions of a state machine side by side, up to their first difference.</summary>
-internal sealed class BackupReplay<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
-    BackedUpPart backup, IStateMachine<TOldState, TOldCommand, TOldResult> oldVersion, IStateMachine<TState, TCommand, TResult> newVersion)
+internal sealed class BackupReplay<TOldState, TState>(
+    BackedUpStateMachine backup, IStateMachine<TOldState> oldVersion, IStateMachine<TState> newVersion)
 {
     /// <summary>The approximate total size of the compared states. Comparing a large state after each command would take hours.</summary>
     private const long ComparedBytes = 8 << 20;
@@ -13,10 +13,10 @@ internal sealed class BackupReplay<TOldState, TOldCommand, TOldResult, TState, T
     /// <summary>Limits the memory for the states that wait for a comparison.</summary>
     private const int MaxInterval = 10_000;
 
-    private readonly ReplicatedStateBuilder<TOldState, TOldResult> oldReplica =
+    private readonly ReplicatedStateBuilder<TOldState, RaftResult> oldReplica =
         VersionComparison.Require(() => backup.Restore(oldVersion), "the old version cannot read the snapshot");
 
-    private readonly ReplicatedStateBuilder<TState, TResult> newReplica =
+    private readonly ReplicatedStateBuilder<TState, RaftResult> newReplica =
         VersionComparison.Require(() => backup.Restore(newVersion), "the new version cannot read the snapshot");
 
     private readonly List<Step> uncompared = [];
@@ -24,7 +24,7 @@ internal sealed class BackupReplay<TOldState, TOldCommand, TOldResult, TState, T
 
     /// <summary>Returns the state of the new version after the last entry.</summary>
     /// <exception cref="PropertyViolationException">The versions differ.</exception>
-    public ReplicatedState<TState, TResult> Run()
+    public ReplicatedState<TState, RaftResult> Run()
     {
         if (backup.FeatureLevel < newVersion.MinFeatureLevel)
             throw CreateViolation($"the backup has level {backup.FeatureLevel}: raise MinFeatureLevel only when the new level is active");
@@ -52,11 +52,11 @@ internal sealed class BackupReplay<TOldState, TOldCommand, TOldResult, TState, T
     {
         var oldOutcome = Apply(oldVersion, oldReplica, entry, "old").Case;
         var newOutcome = Apply(newVersion, newReplica, entry, "new").Case;
-        if (CompareExceptions(FindExceptionType<TOldResult>(oldOutcome), FindExceptionType<TResult>(newOutcome)) is { } exceptions)
+        if (CompareExceptions(FindExceptionType<RaftResult>(oldOutcome), FindExceptionType<RaftResult>(newOutcome)) is { } exceptions)
             Fail(DescribeDifference(entry, exceptions));
 
         if (entry.Payload is Payload.Command or Payload.Configure) AddStep(entry);
-        if ((oldOutcome, newOutcome) is (RequestOutcome<TOldResult>.Applied(var oldResult), RequestOutcome<TResult>.Applied(var result))
+        if ((oldOutcome, newOutcome) is (RequestOutcome<RaftResult>.Applied(var oldResult), RequestOutcome<RaftResult>.Applied(var result))
             && CompareResults((oldVersion.ResultSerializer, oldResult), (newVersion.ResultSerializer, result)) is { } results)
             Fail(DescribeDifference(entry, results));
     }

@@ -24,45 +24,18 @@ public static class BackupUpgradeTest
     /// Runs on the calling thread, without a cluster or an outbox. Every result is compared. States are compared after every command
     /// while their size times the number of commands is below 8 MiB, and otherwise at intervals and at the end.
     /// </remarks>
-    public static BackupUpgradeResult<TState> Run<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
-        string backupPath, IStateMachine<TOldState, TOldCommand, TOldResult> oldVersion,
-        IStateMachine<TState, TCommand, TResult> newVersion)
+    public static BackupUpgradeResult<TState> Run<TOldState, TState>(
+        string backupPath, RaftStateMachine<TOldState> oldVersion, RaftStateMachine<TState> newVersion)
     {
         ArgumentNullException.ThrowIfNull(oldVersion);
         ArgumentNullException.ThrowIfNull(newVersion);
-        return RunForPart(backupPath, PartLevel.Main, oldVersion, newVersion);
-    }
-
-    /// <summary>Does the same as the other overload, for a part. The test needs no other state machine of the cluster.</summary>
-    /// <param name="backupPath">A file from <c>rxraft backup</c>. It is only read.</param>
-    /// <param name="oldVersion">The released part.</param>
-    /// <param name="newVersion">The new one, with the same name.</param>
-    /// <returns>The migrated state, and the number of replayed commands of this part.</returns>
-    /// <exception cref="PropertyViolationException">The new version is not safe with this data. Names the first difference.</exception>
-    /// <exception cref="ArgumentException">As for the other overload, or the names differ.</exception>
-    /// <exception cref="IOException">Reading failed.</exception>
-    public static BackupUpgradeResult<TState> Run<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
-        string backupPath, RaftPart<TOldState, TOldCommand, TOldResult> oldVersion, RaftPart<TState, TCommand, TResult> newVersion)
-    {
-        ArgumentNullException.ThrowIfNull(oldVersion);
-        ArgumentNullException.ThrowIfNull(newVersion);
-        if (newVersion.Name != oldVersion.Name)
-            throw new ArgumentException($"The part '{oldVersion.Name}' is now '{newVersion.Name}': keep its name", nameof(newVersion));
-
-        return RunForPart(backupPath, newVersion.Name, oldVersion.StateMachine, newVersion.StateMachine);
-    }
-
-    private static BackupUpgradeResult<TState> RunForPart<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
-        string backupPath, string part, IStateMachine<TOldState, TOldCommand, TOldResult> oldVersion,
-        IStateMachine<TState, TCommand, TResult> newVersion)
-    {
+        VersionComparison.RequireSameName(oldVersion, newVersion);
         newVersion.RequireValid();
         try
         {
             using var file = BackupFile.Open(backupPath);
-            var backup = new BackedUpPart(file, backupPath, part);
-            var replayed = new BackupReplay<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(backup, oldVersion, newVersion)
-                .Run();
+            var backup = new BackedUpStateMachine(file, backupPath, newVersion.ProtocolName);
+            var replayed = new BackupReplay<TOldState, TState>(backup, oldVersion, newVersion).Run();
             return new() { State = Migrate(newVersion, replayed), CommandCount = backup.CommandCount };
         }
         catch (InvalidBackupException invalid)
@@ -71,10 +44,9 @@ public static class BackupUpgradeTest
         }
     }
 
-    private static TState Migrate<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> version, ReplicatedState<TState, TResult> replica)
+    private static TState Migrate<TState>(IStateMachine<TState> version, ReplicatedState<TState, RaftResult> replica)
     {
-        var verifier = new SnapshotVerifier<TState, TCommand, TResult>(version, maxBytes: long.MaxValue);
+        var verifier = new SnapshotVerifier<TState>(version, maxBytes: long.MaxValue);
         while (true)
         {
             VersionComparison.Require(
@@ -86,7 +58,7 @@ public static class BackupUpgradeTest
         }
     }
 
-    private static TState Upgrade<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> version, TState state, int level)
+    private static TState Upgrade<TState>(IStateMachine<TState> version, TState state, int level)
     {
         TState Convert() => VersionComparison.Require(() => version.UpgradeState(state, level), $"UpgradeState to level {level} throws");
 

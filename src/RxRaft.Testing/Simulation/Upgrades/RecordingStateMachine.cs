@@ -6,9 +6,8 @@ using static RxRaft.Testing.VersionComparison;
 namespace RxRaft.Testing;
 
 /// <summary>One version of a state machine. It records the outcome of each command, for a comparison with another version.</summary>
-internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
-    WorkloadDefinition<TState, TCommand, TResult> definition, SkippedTime skipped)
-    : StateMachineWrapper<TState, TCommand, TResult>(definition.StateMachine)
+internal sealed class RecordingStateMachine<TState>(Workload<TState> definition, SkippedTime skipped)
+    : StateMachineWrapper<TState>(definition.StateMachine)
 {
     /// <summary>A recurring timer never ends, and the cluster may have to apply each one that a skip passes.</summary>
     private const int MaxSkippedTimers = 1_000;
@@ -19,12 +18,12 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
     /// <summary>A later timer means "never", and would overflow the clocks.</summary>
     private static readonly TimeSpan MaxSkip = TimeSpan.FromDays(50 * 365);
 
-    private readonly System.Collections.Generic.HashSet<Type?> appliedTypes = [], comparedTypes = [];
+    private readonly System.Collections.Generic.HashSet<Type> appliedTypes = [], comparedTypes = [];
     private readonly SortedDictionary<LogIndex, Outcome> outcomes = [];
     private readonly List<LogPosition> applied = [];
     private TState latestState = definition.StateMachine.InitialState;
 
-    private sealed record Outcome(TCommand Command, TState State, TResult? Result, string? ExceptionType);
+    private sealed record Outcome(ICommand<TState> Command, TState State, RaftResult Result, string? ExceptionType);
 
     /// <summary>The entries for which any node has called <see cref="Apply"/> of this version.</summary>
     public IEnumerable<LogPosition> Applied => applied;
@@ -39,20 +38,20 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
 
     public IEnumerable<string> NeverCompared => GetCommandTypes().Except(comparedTypes).Select(type => type!.Name);
 
-    public override Option<Timer<TCommand>> GetNextTimer(TState state)
+    public override RaftTimer<TState>? GetNextTimer(TState state)
     {
         var timer = base.GetNextTimer(state);
-        HasTimers |= timer.IsSome;
-        return timer.Map(skipped.SubtractFrom);
+        HasTimers |= timer is not null;
+        return timer is { } next ? skipped.SubtractFrom(next) : null;
     }
 
-    public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
+    internal override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
         context = skipped.AddTo(context);
         if (context.IsLookahead) return base.Apply(state, command, context);
 
         applied.Add(new(context.Term, context.Index));
-        appliedTypes.Add(command?.GetType());
+        appliedTypes.Add(command.GetType());
         try
         {
             var (next, result) = base.Apply(state, command, context);
@@ -85,24 +84,24 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
     /// <param name="key">Its idempotency key; null for none.</param>
     public Task Propose(SimulatedCluster cluster, NodeId node, SeededRandom random, int number, string? key)
     {
-        var target = cluster.GetNode<TState, TCommand, TResult>(node);
+        var target = cluster.GetClient<TState>(node);
         var command = definition.GenerateCommand(random, number, latestState);
         return key is null ? target.ProposeAsync(command) : target.ProposeAsync(command, key);
     }
 
     /// <summary>Describes the first command that had another outcome in an older version; null if there is none.</summary>
-    public string? FindDifference<TOldState, TOldCommand, TOldResult>(RecordingStateMachine<TOldState, TOldCommand, TOldResult> old)
+    public string? FindDifference<TOldState>(RecordingStateMachine<TOldState> old)
     {
         foreach (var (index, outcome) in outcomes)
         {
             if (!old.outcomes.Remove(index, out var oldOutcome)) continue;
 
-            comparedTypes.Add(outcome.Command?.GetType());
-            old.comparedTypes.Add(oldOutcome.Command?.GetType());
+            comparedTypes.Add(outcome.Command.GetType());
+            old.comparedTypes.Add(oldOutcome.Command.GetType());
             var difference = CompareExceptions(oldOutcome.ExceptionType, outcome.ExceptionType)
                 ?? CompareStates((old.StateSerializer, oldOutcome.State), (StateSerializer, outcome.State), GetComparedValue);
             if (outcome.ExceptionType is null)
-                difference ??= CompareResults((old.ResultSerializer, oldOutcome.Result!), (ResultSerializer, outcome.Result!));
+                difference ??= CompareResults((old.ResultSerializer, oldOutcome.Result), (ResultSerializer, outcome.Result));
             if (difference is null) continue;
 
             var command = CommandText.Format(CommandSerializer, CommandSerializer.ToBytes(outcome.Command));
@@ -113,17 +112,17 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
     }
 
     /// <summary>Returns the timers that would fire if no client sent a command, each with its time from now.</summary>
-    private List<(TimeSpan Wait, Type? Command)> FindComingTimers()
+    private List<(TimeSpan Wait, Type Command)> FindComingTimers()
     {
         var (state, start, wait) = (latestState, LatestContext, TimeSpan.Zero);
         var passed = TimeSpan.Zero;
-        var timers = new List<(TimeSpan, Type?)>();
+        var timers = new List<(TimeSpan, Type)>();
         try
         {
             while (timers.Count < MaxSkippedTimers && FindTimers(state, start) is [var (due, command), ..] && due < MaxSkip)
             {
                 wait = Durations.Max(wait, due);
-                timers.Add((wait, command?.GetType()));
+                timers.Add((wait, command.GetType()));
                 passed = Durations.Max(wait, timers.Count > PunctualTimers && passed < MaxSkip ? 2 * passed : passed);
                 var context = start with { ElapsedTime = start.ElapsedTime + passed, WallClock = start.WallClock + passed };
                 state = base.Apply(state, command, context with { Index = start.Index + timers.Count, IsLookahead = true }).State;
@@ -138,17 +137,14 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
     }
 
     /// <summary>Returns the next timer of each clock, the earlier one first.</summary>
-    private List<(TimeSpan Wait, TCommand Command)> FindTimers(TState state, ApplyContext now)
+    private List<(TimeSpan Wait, ICommand<TState> Command)> FindTimers(TState state, ApplyContext now)
     {
-        var next = base.GetNextTimer(state).IfNone(default(Timer<TCommand>));
-        var timers = new List<(TimeSpan Wait, TCommand Command)>();
-        foreach (var (due, command) in next.AtElapsedTime) timers.Add((Durations.Max(due, now.ElapsedTime) - now.ElapsedTime, command));
-        foreach (var (due, command) in next.AtWallClock) timers.Add((due - now.WallClock, command));
+        var next = base.GetNextTimer(state) ?? default;
+        var timers = new List<(TimeSpan Wait, ICommand<TState> Command)>();
+        if (next.AtElapsedTime is var (due, command)) timers.Add((Durations.Max(due, now.ElapsedTime) - now.ElapsedTime, command));
+        if (next.AtWallClock is var (date, atDate)) timers.Add((date - now.WallClock, atDate));
         return [.. timers.OrderBy(timer => timer.Wait)];
     }
 
-    private IEnumerable<Type?> GetCommandTypes() => CommandTable<TState>.Find(this)?.Kinds.Select(kind => kind.Type)
-        ?? (ValueShape.IsLibraryType(typeof(TCommand)) ? [] : DeclaredPart.FindDerivedTypes(typeof(TCommand))
-            .Union(DeclaredPart.FindDerivedTypes(typeof(TCommand), definition.StateMachine.GetType().Assembly))
-            .Append(typeof(TCommand)).Where(type => !type.IsAbstract));
+    private IEnumerable<Type> GetCommandTypes() => Commands.Kinds.Select(kind => kind.Type);
 }

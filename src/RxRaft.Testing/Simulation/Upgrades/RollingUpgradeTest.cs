@@ -34,12 +34,11 @@ public static class RollingUpgradeTest
     /// level of the old version, so the new one meets what remains of that level in states and stored results. Between commands,
     /// both clocks of <see cref="ApplyContext"/> skip to coming timers, by up to 50 years or 1,000 timers at a time. They begin in 2020.
     /// </remarks>
-    public static RollingUpgradeResult Run<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
-        WorkloadDefinition<TOldState, TOldCommand, TOldResult> oldVersion, WorkloadDefinition<TState, TCommand, TResult> newVersion,
-        ulong seed = 1)
+    public static RollingUpgradeResult Run<TOldState, TState>(Workload<TOldState> oldVersion, Workload<TState> newVersion, ulong seed = 1)
     {
         ArgumentNullException.ThrowIfNull(oldVersion);
         ArgumentNullException.ThrowIfNull(newVersion);
+        VersionComparison.RequireSameName(oldVersion.StateMachine, newVersion.StateMachine);
         var highest = oldVersion.StateMachine.MaxFeatureLevel;
         var lowest = Math.Max(oldVersion.StateMachine.MinFeatureLevel, newVersion.StateMachine.MinFeatureLevel);
         var runs = new List<RollingUpgradeResult>();
@@ -49,13 +48,12 @@ public static class RollingUpgradeTest
         return new() { UntestedCommands = untested.ToValueList(), Duration = runs.Max(run => run.Duration) };
     }
 
-    private static RollingUpgradeResult RunFromLevel<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
-        WorkloadDefinition<TOldState, TOldCommand, TOldResult> oldVersion, WorkloadDefinition<TState, TCommand, TResult> newVersion,
-        int level, ulong seed)
+    private static RollingUpgradeResult RunFromLevel<TOldState, TState>(
+        Workload<TOldState> oldVersion, Workload<TState> newVersion, int level, ulong seed)
     {
         var skipped = new SkippedTime();
-        var oldProgram = new RecordingStateMachine<TOldState, TOldCommand, TOldResult>(oldVersion, skipped);
-        var newProgram = new RecordingStateMachine<TState, TCommand, TResult>(newVersion, skipped);
+        var oldProgram = new RecordingStateMachine<TOldState>(oldVersion, skipped);
+        var newProgram = new RecordingStateMachine<TState>(newVersion, skipped);
         var stopsEarly = level > oldProgram.MinFeatureLevel && level < oldProgram.MaxFeatureLevel;
         var options = SimulatedClusterOptions.Create(nodes: 3, seed).WithStateMachine(oldProgram) with
         {
@@ -67,7 +65,8 @@ public static class RollingUpgradeTest
 
             // On the way to a middle level, the nodes announce no higher one, like an earlier release.
             Step = (state, input) => Raft.Step(
-                stopsEarly ? state.WithInfo(state.Identity.Info with { Parts = [new(PartLevel.Main, 1, level)] }) : state, input),
+                stopsEarly ? state.WithInfo(state.Identity.Info with { StateMachines = [new(oldProgram.ProtocolName, 1, level)] }) : state,
+                input),
         };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler(Start)).Start();
         var (random, commandCount, upgraded) = (new SeededRandom(seed), 0, new Dictionary<NodeId, bool>());
@@ -141,25 +140,31 @@ public static class RollingUpgradeTest
         void RepeatKeys(NodeId node)
         {
             foreach (var key in usedKeys.Take(2).Concat(usedKeys.TakeLast(2)))
-                if (Send(node, key)) throw CreateViolation(cluster, $"{node} has applied a repeated request with an idempotency key again");
+                if (Send(node, key, isRepeated: true))
+                    throw CreateViolation(cluster, $"{node} has applied a repeated request with an idempotency key again");
         }
 
         // Returns whether the state machine got the command.
-        bool Send(NodeId node, string? key)
+        bool Send(NodeId node, string? key, bool isRepeated = false)
         {
             var before = CountAppliedRequests();
             var request = upgraded.GetValueOrDefault(node)
                 ? newProgram.Propose(cluster, node, random, ++commandCount, key)
                 : oldProgram.Propose(cluster, node, random, ++commandCount, key);
             WaitUntil(() => request.IsCompleted, $"answer from {node}");
-            ThrowIfUnexpected(request);
+
+            // A repeated key comes with a new command, whose caller cannot get the result of another type of command.
+            if (!isRepeated || request.Exception?.InnerException is not ArgumentException) ThrowIfUnexpected(request);
             return CountAppliedRequests() > before;
         }
 
         int CountAppliedRequests() => oldProgram.Applied.Union(newProgram.Applied).Except(timerEntries).Count();
 
         void WaitForSnapshotsAt(int newLevel) =>
-            WaitUntil(() => cluster.Nodes.All(node => cluster[node].Status.SnapshotFeatureLevel == newLevel), "new level");
+            WaitUntil(() => cluster.Nodes.All(node => GetSnapshotLevel(node) == newLevel), "new level");
+
+        int GetSnapshotLevel(NodeId node) =>
+            Math.Max(1, cluster.GetState(node).Snapshot.Configuration.Metadata.GetFeatureLevel(newProgram.ProtocolName));
 
         void WaitUntil(Func<bool> condition, string expectation)
         {

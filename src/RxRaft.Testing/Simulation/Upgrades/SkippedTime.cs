@@ -25,13 +25,13 @@ internal sealed class SkippedTime
     }
 
     /// <summary>Returns a timer of the state machine on the clocks of the cluster.</summary>
-    public Timer<TCommand> SubtractFrom<TCommand>(Timer<TCommand> timer)
+    public RaftTimer<TState> SubtractFrom<TState>(RaftTimer<TState> timer)
     {
-        var shifted = default(Timer<TCommand>);
-        foreach (var (due, command) in timer.AtElapsedTime)
+        var shifted = default(RaftTimer<TState>);
+        if (timer.AtElapsedTime is var (due, command))
             shifted = shifted.Or(new(due < TimeSpan.MinValue + Total ? due : due - Total, command));
-        foreach (var (due, command) in timer.AtWallClock)
-            shifted = shifted.Or(new(due < DateTimeOffset.MinValue + Total ? due : due - Total, command));
+        if (timer.AtWallClock is var (date, atDate))
+            shifted = shifted.Or(new(date < DateTimeOffset.MinValue + Total ? date : date - Total, atDate));
         return shifted;
     }
 }

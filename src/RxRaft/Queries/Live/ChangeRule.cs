@@ -17,7 +17,7 @@ internal abstract record ChangeRule
         {
             if (command is not TCommand own) return [];
 
-            var value = result is RaftResult typed && typeof(TResult) != typeof(RaftResult) ? typed.Value : result;
+            var value = ((RaftResult)result!).Value;
             return value is TResult || (value is null && default(TResult) is null) ? ChangeKey.From(getKeys(own, (TResult)value!)) : [];
         });
 

@@ -5,7 +5,7 @@ using System.Text;
 namespace RxRaft;
 
 /// <summary>Finds the results of a query that its <c>ChangedBy</c> names, and reports those that it has missed. Not thread-safe.</summary>
-internal sealed class DeclaredKeys<TState, TCommand, TResult>(RaftQuery query, LiveQueryServices<TState, TCommand, TResult> services)
+internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TState> services)
 {
     private const int MaxNamedCommands = 3, FewCommands = 16;
 
@@ -99,7 +99,7 @@ internal sealed class DeclaredKeys<TState, TCommand, TResult>(RaftQuery query, L
 
     /// <returns>False if the window no longer has them all.</returns>
     private bool TryVisitCommands(
-        AppliedState<TState> before, AppliedState<TState> after, Action<FeedPosition, AppliedCommand<TResult>> visit)
+        AppliedState<TState> before, AppliedState<TState> after, Action<FeedPosition, AppliedCommand<RaftResult>> visit)
     {
         for (var position = before.Entry; position.Index < after.Entry.Index;)
         {

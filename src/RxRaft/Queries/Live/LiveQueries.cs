@@ -13,34 +13,34 @@ namespace RxRaft;
 /// <param name="CreateScheduler">Returns the scheduler for one more live query.</param>
 /// <param name="ChecksEachState">Whether declared keys are compared with a full evaluation at once, instead of in a sweep.</param>
 /// <param name="ReportWrongKeys">Gets a message in English, and the exception of a declaration if there was one.</param>
-internal sealed record LiveQueryServices<TState, TCommand, TResult>(
-    NodeFeed<TState, TCommand, TResult> Feed, ISerializer<TCommand> CommandSerializer, QueryTable<TState, TCommand, TResult> Table,
+internal sealed record LiveQueryServices<TState>(
+    NodeFeed<TState> Feed, ISerializer<ICommand<TState>> CommandSerializer, QueryTable<TState> Table,
     Func<MonotonicTime> Now, IScheduler Timers, Func<ObserverScheduler> CreateScheduler, bool ChecksEachState,
     Action<string, Exception?> ReportWrongKeys)
 {
-    public FeedWindow<TState, TResult> Window => Feed.Window;
+    public FeedWindow<TState, RaftResult> Window => Feed.Window;
 }
 
 /// <summary>The local and remote observers of one state machine at a node, grouped by their queries. Thread-safe.</summary>
 /// <remarks>The thread that applies commands hands over one state, however many queries and observers there are.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The subjects end with the node")]
-internal sealed class LiveQueries<TState, TCommand, TResult>
+internal sealed class LiveQueries<TState>
 {
     /// <summary>A node that serves no clients accepts queries with any names, and metrics must not grow with them.</summary>
     private const int MaxCountedNames = 100;
 
     private readonly Lock gate = new();
-    private readonly LiveQueryServices<TState, TCommand, TResult> services;
+    private readonly LiveQueryServices<TState> services;
     private readonly SharedLimit observers;
     private readonly Subject<AppliedState<TState>> states = new();
     private readonly ReplaySubject<Exception?> ended = new(bufferSize: 1);
-    private readonly Dictionary<RaftQuery, LiveQuery<TState, TCommand, TResult>> queries = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<RaftQuery, LiveQuery<TState>> queries = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<string, QueryCounters> counters = [];
     private readonly ViewRounds<TState> rounds;
     private volatile bool hasQueries;
     private bool hasEnded;
 
-    public LiveQueries(LiveQueryServices<TState, TCommand, TResult> services, int maxObservers)
+    public LiveQueries(LiveQueryServices<TState> services, int maxObservers)
     {
         (this.services, observers) = (services, new(maxObservers));
         var scheduler = services.CreateScheduler();
@@ -102,7 +102,7 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
         return counters.GetValueOrDefault(name) ?? (counters[name] = new());
     }
 
-    private LiveQuery<TState, TCommand, TResult> FindQuery(RaftQuery query)
+    private LiveQuery<TState> FindQuery(RaftQuery query)
     {
         hasQueries = true;
         return queries.GetValueOrDefault(query) ?? (queries[query] = new(query, services, FindCounters(query), rounds, Wake));
@@ -110,7 +110,7 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
 
     private void Distribute(AppliedState<TState> state)
     {
-        LiveQuery<TState, TCommand, TResult>[] observed;
+        LiveQuery<TState>[] observed;
         lock (gate)
         {
             foreach (var (definition, query) in queries)
@@ -132,8 +132,7 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
     }
 
     /// <summary>The life of one view at this node. The lock of the owner protects its fields.</summary>
-    private sealed class Observation(LiveQueries<TState, TCommand, TResult> owner, LiveView view, Share share, SharedRead read)
-        : IObservation
+    private sealed class Observation(LiveQueries<TState> owner, LiveView view, Share share, SharedRead read) : IObservation
     {
         private IDisposable? firstRead, laterRead;
         private IDisposable[]? joined;

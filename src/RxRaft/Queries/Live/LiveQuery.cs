@@ -7,7 +7,7 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>A <see cref="LiveQuery{TState, TCommand, TResult}"/> of any types.</summary>
+/// <summary>A <see cref="LiveQuery{TState}"/> of any types.</summary>
 internal interface ILiveQuery;
 
 /// <summary>The observers of one query, grouped by their arguments. It runs the query once for each group that may have changed.</summary>
@@ -16,16 +16,16 @@ internal interface ILiveQuery;
 /// their disposals.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The subject holds no resources")]
-internal sealed class LiveQuery<TState, TCommand, TResult> : ILiveQuery
+internal sealed class LiveQuery<TState> : ILiveQuery
 {
     private readonly RaftQuery query;
-    private readonly LiveQueryServices<TState, TCommand, TResult> services;
+    private readonly LiveQueryServices<TState> services;
     private readonly QueryCounters counters;
     private readonly ViewRounds<TState> rounds;
     private readonly Action wake;
     private readonly Subject<AppliedState<TState>> states = new();
     private readonly Dictionary<Fingerprint, LiveResult> results = [];
-    private readonly DeclaredKeys<TState, TCommand, TResult>? keys;     // null if the query declares none
+    private readonly DeclaredKeys<TState>? keys;     // null if the query declares none
     private readonly Sweep sweep;
     private readonly ObserverScheduler scheduler;
     private AppliedState<TState> current;
@@ -38,9 +38,7 @@ internal sealed class LiveQuery<TState, TCommand, TResult> : ILiveQuery
     private int subscriptionCount;          // includes those that are leaving
 
     /// <param name="wake">Asks for the latest state once more.</param>
-    public LiveQuery(
-        RaftQuery query, LiveQueryServices<TState, TCommand, TResult> services, QueryCounters counters, ViewRounds<TState> rounds,
-        Action wake)
+    public LiveQuery(RaftQuery query, LiveQueryServices<TState> services, QueryCounters counters, ViewRounds<TState> rounds, Action wake)
     {
         (this.query, this.services, this.counters, this.rounds, this.wake) = (query, services, counters, rounds, wake);
         keys = query.Rules is [] ? null : new(query, services);

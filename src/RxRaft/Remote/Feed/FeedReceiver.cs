@@ -69,7 +69,7 @@ internal sealed class FeedReceiver(
             Credit = (uint)next.Credit,
         };
         source = Pool.GetConnection(next.Link);
-        request.Disposable = source.Send(new() { Subscribe = subscription, Part = sender.Part }, OnReply, out requestId);
+        request.Disposable = source.Send(new() { Subscribe = subscription, StateMachine = sender.StateMachine }, OnReply, out requestId);
     }
 
     private void Unsubscribe()

@@ -10,23 +10,23 @@ using RxRaft.Wire;
 namespace RxRaft;
 
 /// <summary>Reads the feed for the subscribers of a client. Each moves between the nodes with its own position. Thread-safe.</summary>
-internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
+internal sealed class RemoteFeed<TState>(RequestSender sender, IStateMachine<TState> stateMachine)
 {
-    private readonly RecentValues<FeedItem<TState, TCommand, TResult>> decoded = new(Limits.Default.FeedLimit);
+    private readonly RecentValues<FeedItem<TState>> decoded = new(Limits.Default.FeedLimit);
     private int subscriptionCount;
 
     /// <inheritdoc cref="ReadAsync"/>
     /// <remarks>Observers that block would fill the thread pool, and so delay the code that awaits commands.</remarks>
-    public IObservable<FeedItem<TState, TCommand, TResult>> Observe(Query? filter, FeedPosition? after, bool allowReset) =>
-        Observable.Create<FeedItem<TState, TCommand, TResult>>(observer =>
+    public IObservable<FeedItem<TState>> Observe(Query? filter, FeedPosition? after, bool allowReset) =>
+        Observable.Create<FeedItem<TState>>(observer =>
         {
             var subscriber = new Subscriber(this, sender, filter, after, allowReset);
             subscriber.Inbox.Wait(() => Deliver(subscriber, observer));
             return subscriber;
-        }).Guard(failure => sender.ReportObserverFailure($"{nameof(RaftClient)}.ObserveChanges", failure));
+        }).Guard(failure => sender.ReportObserverFailure($"{nameof(RaftClient)}.ObserveFeed", failure));
 
     /// <summary>Returns the items after a position, until the client is disposed.</summary>
-    public async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadAsync(
+    public async IAsyncEnumerable<FeedItem<TState>> ReadAsync(
         Query? filter, FeedPosition? after, bool allowReset, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var subscriber = new Subscriber(this, sender, filter, after, allowReset);
@@ -43,7 +43,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    private static void Deliver(Subscriber subscriber, IObserver<FeedItem<TState, TCommand, TResult>> observer)
+    private static void Deliver(Subscriber subscriber, IObserver<FeedItem<TState>> observer)
     {
         try
         {
@@ -65,24 +65,28 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
         else sender.Network.Workers.Run(subscriber);
     }
 
-    private IEnumerable<FeedItem<TState, TCommand, TResult>> Decode(FeedMessage message, ReadOnlyMemory<byte> data)
+    private IEnumerable<FeedItem<TState>> Decode(FeedMessage message, ReadOnlyMemory<byte> data)
     {
         var position = message.Position.ToFeedPosition();
         return message.KindCase switch
         {
             FeedMessage.KindOneofCase.Changes => DecodeChanges(data, position),
-            FeedMessage.KindOneofCase.CaughtUp => [new FeedItem<TState, TCommand, TResult>.CaughtUp(position)],
+            FeedMessage.KindOneofCase.CaughtUp => [new FeedItem<TState>.CaughtUp { Position = position }],
             FeedMessage.KindOneofCase.Reset =>
             [
-                new FeedItem<TState, TCommand, TResult>.Reset(
-                    position, Read(stateMachine.StateSerializer, data, "the state"), (ResetCause)message.Reset),
+                new FeedItem<TState>.Reset
+                {
+                    Position = position,
+                    State = Read(stateMachine.StateSerializer, data, "the state"),
+                    Cause = (ResetCause)message.Reset,
+                },
             ],
             _ => throw new RaftRequestException(
                 RequestFailure.Unknown, "The node has sent an item that this client does not know: update RxRaft"),
         };
     }
 
-    private IEnumerable<FeedItem<TState, TCommand, TResult>> DecodeChanges(ReadOnlyMemory<byte> data, FeedPosition last)
+    private IEnumerable<FeedItem<TState>> DecodeChanges(ReadOnlyMemory<byte> data, FeedPosition last)
     {
         while (!data.IsEmpty)
         {
@@ -93,7 +97,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
     }
 
     /// <summary>Gives the same item to all subscriptions of this client that keep up.</summary>
-    private FeedItem<TState, TCommand, TResult> DecodeOnce(in ChangeRecord change, FeedPosition position)
+    private FeedItem<TState> DecodeOnce(in ChangeRecord change, FeedPosition position)
     {
         if (Volatile.Read(ref subscriptionCount) == 1) return Decode(change, position);
         if (decoded.TryGet(position, out var item)) return item;
@@ -103,23 +107,32 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
         return decoded.Add(position, Decode(copy, position));
     }
 
-    private FeedItem<TState, TCommand, TResult> Decode(in ChangeRecord change, FeedPosition position)
+    private FeedItem<TState> Decode(in ChangeRecord change, FeedPosition position)
     {
         var command = Read(stateMachine.CommandSerializer, change.Command, "a command");
-        if (change.IsResultLost) return WithoutResult(Encoding.UTF8.GetString(change.Result.Span));
+        var (result, problem) = ReadResult(change);
+        return new FeedItem<TState>.Applied
+        {
+            Position = position,
+            Command = command,
+            Result = result,
+            MissingResultReason = problem,
+            WallClock = new(change.UtcTicks, TimeSpan.Zero),
+        };
+    }
+
+    private (object? Result, string? Problem) ReadResult(in ChangeRecord change)
+    {
+        if (change.IsResultLost) return (null, Encoding.UTF8.GetString(change.Result.Span));
 
         try
         {
-            var result = stateMachine.ResultSerializer.ReadAnswer(change.Result);
-            return new FeedItem<TState, TCommand, TResult>.Applied(position, command, result);
+            return (stateMachine.ResultSerializer.ReadAnswer(change.Result).Value, null);
         }
         catch (Exception failure)
         {
-            return WithoutResult(sender.DescribeUnreadable("the result", failure));
+            return (null, sender.DescribeUnreadable("the result", failure));
         }
-
-        FeedItem<TState, TCommand, TResult> WithoutResult(string reason) =>
-            new FeedItem<TState, TCommand, TResult>.Applied(position, command, default!) { MissingResultReason = reason };
     }
 
     /// <summary>Fails the subscription for a value that it cannot read: to skip it would be a gap.</summary>
@@ -139,18 +152,17 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
     /// <summary>The end of a subscription at which the application reads. One thread at a time.</summary>
     private sealed class Subscriber : IDisposable
     {
-        private readonly RemoteFeed<TState, TCommand, TResult> feed;
+        private readonly RemoteFeed<TState> feed;
         private readonly RequestSender sender;
         private readonly FeedReceiver receiver;
         private readonly CancellationTokenRegistration clientClosed;
-        private IEnumerator<FeedItem<TState, TCommand, TResult>>? items;
+        private IEnumerator<FeedItem<TState>>? items;
 
-        public Subscriber(
-            RemoteFeed<TState, TCommand, TResult> feed, RequestSender sender, Query? filter, FeedPosition? after, bool allowReset)
+        public Subscriber(RemoteFeed<TState> feed, RequestSender sender, Query? filter, FeedPosition? after, bool allowReset)
         {
             (this.feed, this.sender, Inbox) = (feed, sender, new(feed.Resume));
             receiver = new(sender, filter, after, Inbox, (position, cause) =>
-                allowReset || cause == ResetCause.Start ? null : FeedItem<TState, TCommand, TResult>.Reset.CreateError(position, cause));
+                allowReset || cause == ResetCause.Start ? null : FeedItem<TState>.Reset.CreateError(position, cause));
             clientClosed = sender.Closed.Register(Inbox.Close);
             Interlocked.Increment(ref feed.subscriptionCount);
             try
@@ -169,7 +181,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
         private IEventLoop Loop => sender.Pool.Loop;
 
         /// <returns>Null if the subscriber must wait, or the inbox is closed.</returns>
-        public FeedItem<TState, TCommand, TResult>? ReadItem()
+        public FeedItem<TState>? ReadItem()
         {
             while (!Inbox.IsClosed)
             {
@@ -190,7 +202,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
             Loop.Schedule(receiver.Dispose);
         }
 
-        private IEnumerable<FeedItem<TState, TCommand, TResult>> Open(ArrivedMessage arrived)
+        private IEnumerable<FeedItem<TState>> Open(ArrivedMessage arrived)
         {
             Loop.Schedule(receiver.OnMessageRead);
             sender.CheckIdentity(arrived.Message.Position.ClusterIdentity);

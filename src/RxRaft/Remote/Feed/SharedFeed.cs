@@ -17,7 +17,7 @@ namespace RxRaft;
 /// the window. A slow reader therefore has no queue, and delays no other.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Its subscription and its timer end with the client")]
-internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, TCommand, TResult> feed, RequestSender sender)
+internal sealed class SharedFeed<TState>(RemoteFeed<TState> feed, RequestSender sender)
 {
     /// <summary>After this time, a state that has changed is downloaded again. A page should not begin with a long history.</summary>
     private static readonly TimeSpan MaxStateAge = TimeSpan.FromMinutes(1);
@@ -31,7 +31,7 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
     private readonly Lock gate = new();
     private readonly FeedSignal changed = new(sender.Network.Workers);
     private readonly SerialDisposable subscription = new(), idleTimer = new();
-    private SharedWindow<TState, TCommand, TResult>? window;        // null without a subscription
+    private SharedWindow<TState>? window;        // null without a subscription
     private KeptState? kept;
     private Download? download;
     private int readerCount;
@@ -41,11 +41,11 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
 
     private MonotonicTime Now => sender.Pool.Loop.Time;
 
-    /// <summary>Returns the feed, as <see cref="RemoteFeed{TState, TCommand, TResult}.ReadAsync"/> does.</summary>
+    /// <summary>Returns the feed, as <see cref="RemoteFeed{TState}.ReadAsync"/> does.</summary>
     /// <param name="after">Null to begin with a reset.</param>
     /// <param name="skips">Whether to begin with a reset that is later than the position.</param>
     /// <param name="cancellationToken">Ends the enumeration with an exception.</param>
-    public async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadAsync(
+    public async IAsyncEnumerable<FeedItem<TState>> ReadAsync(
         FeedPosition? after, bool skips, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var membership = AddReader();
@@ -70,7 +70,7 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
             await foreach (var item in ReadAloneAsync(after.Value, cancellationToken).ContinueInline())
             {
                 after = item.Position;
-                hasMark |= item is FeedItem<TState, TCommand, TResult>.CaughtUp;
+                hasMark |= item is FeedItem<TState>.CaughtUp;
                 yield return item;
 
                 needsReset = !(hasMark && TryShare(item.Position));
@@ -80,16 +80,16 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
     }
 
     /// <summary>Ends when the window cannot serve the reader. A reader without a mark also ends when it has read all items.</summary>
-    private async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadSharedAsync(
+    private async IAsyncEnumerable<FeedItem<TState>> ReadSharedAsync(
         FeedPosition after, bool hasMark, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        SharedWindow<TState, TCommand, TResult>? source;
-        SharedWindow<TState, TCommand, TResult>.Reader? reader = null;
+        SharedWindow<TState>? source;
+        SharedWindow<TState>.Reader? reader = null;
         lock (gate) source = window;
         while (true)
         {
             var version = changed.Version;
-            FeedItem<TState, TCommand, TResult>? item;
+            FeedItem<TState>? item;
             lock (gate)
             {
                 if (source is null || source != window) yield break;
@@ -107,7 +107,7 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
     }
 
     /// <summary>Ends when the nodes cannot continue without a reset, so that the reader can use the shared state instead.</summary>
-    private async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadAloneAsync(
+    private async IAsyncEnumerable<FeedItem<TState>> ReadAloneAsync(
         FeedPosition after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var changes = feed.ReadAsync(filter: null, after, allowReset: false, cancellationToken);
@@ -130,7 +130,7 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
     /// <param name="seen">The position of the reader, which must not go back in time; null for a new reader.</param>
     /// <param name="cancellationToken">Ends the wait, but not the download.</param>
     /// <returns>Null if the client was disposed.</returns>
-    private async Task<FeedItem<TState, TCommand, TResult>.Reset?> GetStateAsync(FeedPosition? seen, CancellationToken cancellationToken)
+    private async Task<FeedItem<TState>.Reset?> GetStateAsync(FeedPosition? seen, CancellationToken cancellationToken)
     {
         // A download that began before this call may return a state before the reader's position. A later download cannot.
         for (var hasWaited = false; ; hasWaited = true)
@@ -151,10 +151,10 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
             if (isNewer || IsLater(reset)) return WithCause(reset);
         }
 
-        bool IsLater(FeedItem<TState, TCommand, TResult>.Reset reset) =>
+        bool IsLater(FeedItem<TState>.Reset reset) =>
             seen is not { } position || (reset.Position.History == position.History && reset.Position.Index > position.Index);
 
-        FeedItem<TState, TCommand, TResult>.Reset WithCause(FeedItem<TState, TCommand, TResult>.Reset reset) =>
+        FeedItem<TState>.Reset WithCause(FeedItem<TState>.Reset reset) =>
             reset with { Cause = seen is null ? ResetCause.Start : IsLater(reset) ? ResetCause.TooOld : ResetCause.OtherHistory };
     }
 
@@ -174,13 +174,13 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
         var items = feed.Observe(filter: null, after: null, allowReset: true);
         var pause = kept is null ? TimeSpan.Zero : kept.ArrivedAt + MinDownloadPause - Now;
         started.Subscription.Disposable = (pause > TimeSpan.Zero ? items.DelaySubscription(pause, sender.Pool.Loop) : items)
-            .OfType<FeedItem<TState, TCommand, TResult>.Reset>()
+            .OfType<FeedItem<TState>.Reset>()
             .FirstOrDefaultAsync()
             .Subscribe(reset => OnDownloadEnded(started, reset, failure: null), failure => OnDownloadEnded(started, reset: null, failure));
         return started;
     }
 
-    private void OnDownloadEnded(Download ended, FeedItem<TState, TCommand, TResult>.Reset? reset, Exception? failure)
+    private void OnDownloadEnded(Download ended, FeedItem<TState>.Reset? reset, Exception? failure)
     {
         var state = reset is null ? null : Measure(reset);
         lock (gate)
@@ -197,7 +197,7 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
         changed.Raise();
     }
 
-    private KeptState Measure(FeedItem<TState, TCommand, TResult>.Reset reset) =>
+    private KeptState Measure(FeedItem<TState>.Reset reset) =>
         new(reset, new ObjectSizes().Measure(reset.State, isInline: false, MaxBytes), Now);
 
     /// <summary>Returns whether the shared subscription can continue after a position that a node has just sent.</summary>
@@ -218,22 +218,22 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
             .Subscribe(item => OnItem(target, item), _ => OnEnded(target), () => OnEnded(target));
     }
 
-    private void OnItem(SharedWindow<TState, TCommand, TResult> target, FeedItem<TState, TCommand, TResult> item)
+    private void OnItem(SharedWindow<TState> target, FeedItem<TState> item)
     {
-        var state = item is FeedItem<TState, TCommand, TResult>.Reset reset ? Measure(reset) : null;
+        var state = item is FeedItem<TState>.Reset reset ? Measure(reset) : null;
         lock (gate)
         {
             if (target != window) return;
 
             target.Add(item, Now);
             kept = state ?? kept;
-            if (item is FeedItem<TState, TCommand, TResult>.CaughtUp && !IsKeptStateUseful()) kept = null;
+            if (item is FeedItem<TState>.CaughtUp && !IsKeptStateUseful()) kept = null;
         }
 
         changed.Raise();
     }
 
-    private void OnEnded(SharedWindow<TState, TCommand, TResult> target)
+    private void OnEnded(SharedWindow<TState> target)
     {
         lock (gate)
             if (target == window) (window, kept) = (null, null);
@@ -283,7 +283,7 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
     }
 
     /// <param name="Bytes">Its memory, up to <see cref="MaxBytes"/>.</param>
-    private sealed record KeptState(FeedItem<TState, TCommand, TResult>.Reset Reset, long Bytes, MonotonicTime ArrivedAt);
+    private sealed record KeptState(FeedItem<TState>.Reset Reset, long Bytes, MonotonicTime ArrivedAt);
 
     /// <summary>One request for the state, for all readers that need it meanwhile.</summary>
     private sealed class Download
@@ -291,6 +291,6 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
         public SingleAssignmentDisposable Subscription { get; } = new();
 
         /// <summary>Has null if the client was disposed.</summary>
-        public TaskCompletionSource<FeedItem<TState, TCommand, TResult>.Reset?> Result { get; } = new();
+        public TaskCompletionSource<FeedItem<TState>.Reset?> Result { get; } = new();
     }
 }

@@ -7,7 +7,7 @@ namespace RxRaft;
 /// <remarks>Like the window of a node, it has no list of its readers, and never waits for one.</remarks>
 /// <param name="start">The subscription continues after this position.</param>
 /// <param name="maxBytes">The limit for the memory of the commands and their results.</param>
-internal sealed class SharedWindow<TState, TCommand, TResult>(FeedPosition start, long maxBytes)
+internal sealed class SharedWindow<TState>(FeedPosition start, long maxBytes)
 {
     private const int EntryBytes = 32;
 
@@ -26,17 +26,17 @@ internal sealed class SharedWindow<TState, TCommand, TResult>(FeedPosition start
     /// <summary>The number of the next item that arrives.</summary>
     private long End => removedCount + entries.Count;
 
-    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(FeedItem<,,>.Applied))]      // to measure them natively
-    public void Add(FeedItem<TState, TCommand, TResult> item, MonotonicTime now)
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(FeedItem<>.Applied))]      // to measure them natively
+    public void Add(FeedItem<TState> item, MonotonicTime now)
     {
         Head = item.Position;
-        if (item is FeedItem<TState, TCommand, TResult>.CaughtUp)
+        if (item is FeedItem<TState>.CaughtUp)
         {
             mark = (mark.Number + 1, End, item.Position, now);
             return;
         }
 
-        var isReset = item is FeedItem<TState, TCommand, TResult>.Reset;
+        var isReset = item is FeedItem<TState>.Reset;
         entries.Add(new(item, totalBytes));
         totalBytes += EntryBytes + (isReset ? 0 : sizes.Measure(item, isInline: false, maxBytes));
         if (isReset)
@@ -94,13 +94,13 @@ internal sealed class SharedWindow<TState, TCommand, TResult>(FeedPosition start
     }
 
     /// <summary>The place of one reader. It keeps no item alive.</summary>
-    public sealed class Reader(SharedWindow<TState, TCommand, TResult> window, FeedPosition position, long next, long lastMark)
+    public sealed class Reader(SharedWindow<TState> window, FeedPosition position, long next, long lastMark)
     {
         /// <summary>Whether the window has dropped the next item.</summary>
         public bool IsBehind => next < window.first;
 
         /// <returns>Null if there is no further command or reset at the moment.</returns>
-        public FeedItem<TState, TCommand, TResult>? ReadChange()
+        public FeedItem<TState>? ReadChange()
         {
             if (next == window.End) return null;
 
@@ -110,17 +110,17 @@ internal sealed class SharedWindow<TState, TCommand, TResult>(FeedPosition start
         }
 
         /// <returns>Null unless a new mark follows the items that were read. An old mark is dropped: it may be out of date.</returns>
-        public FeedItem<TState, TCommand, TResult>? ReadMark(MonotonicTime now)
+        public FeedItem<TState>? ReadMark(MonotonicTime now)
         {
             var mark = window.mark;
             if (mark.Number == lastMark || next < mark.Next || now - mark.ArrivedAt >= FeedConfirmations.Interval) return null;
 
             lastMark = mark.Number;
             if (mark.Position.Index > position.Index) position = mark.Position;
-            return new FeedItem<TState, TCommand, TResult>.CaughtUp(position);
+            return new FeedItem<TState>.CaughtUp { Position = position };
         }
     }
 
     /// <param name="BytesBefore">The memory of all earlier items, also of those that were removed.</param>
-    private sealed record Entry(FeedItem<TState, TCommand, TResult> Item, long BytesBefore);
+    private sealed record Entry(FeedItem<TState> Item, long BytesBefore);
 }

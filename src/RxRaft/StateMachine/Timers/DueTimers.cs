@@ -10,8 +10,7 @@ namespace RxRaft;
 /// <param name="stateMachine">Has the timers.</param>
 /// <param name="requests">Gives the commands their memory and their ids.</param>
 /// <param name="view">The node.</param>
-internal sealed class DueTimers<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> stateMachine, ClientRequests requests, LocalNodeView view, string part)
+internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, ClientRequests requests, LocalNodeView view, string machineName)
 {
     private const int MaxBatchCount = 256;
     private const int MaxBatchBytes = 256 << 10;
@@ -39,8 +38,8 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     /// <summary>Whether the state machine threw in the last call of <see cref="GetNext"/>, so that any timer may be due.</summary>
     public bool IsNextUnknown { get; private set; }
 
-    /// <remarks>Timers are only checked once the part is active.</remarks>
-    private int PartNumber => (int)view.State.Configuration.Metadata.FindPartNumber(part);
+    /// <remarks>Timers are only checked once the state machine is active.</remarks>
+    private int MachineNumber => (int)view.State.Configuration.Metadata.FindMachineNumber(machineName);
 
     /// <summary>When a stuck timer is tried again; <see cref="MonotonicTime.Never"/> if none is in backoff after this time.</summary>
     public MonotonicTime GetBackoffEnd(MonotonicTime now) =>
@@ -53,13 +52,13 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     }
 
     /// <summary>Returns the next timers of a state. None are returned if the state machine throws, which is a problem.</summary>
-    public Timer<TCommand> GetNext(TState state, MonotonicTime now)
+    public RaftTimer<TState> GetNext(TState state, MonotonicTime now)
     {
         try
         {
-            var timer = stateMachine.GetNextTimer(state).IfNone(default(Timer<TCommand>));
-            if (timer.AtElapsedTime.IsNone) elapsedClock.Reset();
-            if (timer.AtWallClock.IsNone) wallClock.Reset();
+            var timer = stateMachine.GetNextTimer(state) ?? default;
+            if (timer.AtElapsedTime is null) elapsedClock.Reset();
+            if (timer.AtWallClock is null) wallClock.Reset();
             IsNextUnknown = false;
             return timer;
         }
@@ -80,20 +79,20 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     /// <param name="context">The clocks now, and the index that the first command is likely to get.</param>
     /// <param name="allowsWallClock">Whether the cluster's wall clock is confirmed.</param>
     /// <param name="now">The node's time.</param>
-    public Lookahead? FindDue(Timer<TCommand> next, TState state, ApplyContext context, bool allowsWallClock, MonotonicTime now) =>
+    public Lookahead? FindDue(RaftTimer<TState> next, TState state, ApplyContext context, bool allowsWallClock, MonotonicTime now) =>
         SelectDue(next, context, allowsWallClock, now) is { } first
             ? new(() => Collect(first, next, state, context, allowsWallClock, now), () => Format(tried!.Bytes), context.Term, now)
             : null;
 
     private Seq<Proposal> Collect(
-        DueTimer first, Timer<TCommand> next, TState state, ApplyContext context, bool allowsWallClock, MonotonicTime now)
+        DueTimer first, RaftTimer<TState> next, TState state, ApplyContext context, bool allowsWallClock, MonotonicTime now)
     {
         var (batch, bytes, end) = (new List<Proposal>(), 0, view.Now + MaxLookahead);
         var (searchesElapsed, searchesWallClock) = (true, true);
         for (var timer = first; timer is not null; timer = SelectDue(next, context, allowsWallClock, now))
         {
             var (clock, backoff, serialized) = (timer.Clock, timer.Clock.Backoff, timer.Bytes);
-            batch.Add(new(new Payload.Command(requests.Ids.Next(PartNumber), FirstUnanswered: 0, serialized)));
+            batch.Add(new(new Payload.Command(requests.Ids.Next(MachineNumber), FirstUnanswered: 0, serialized)));
             bytes += serialized.Length;
             isTurnOfWallClock = clock == elapsedClock;
 
@@ -121,7 +120,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     }
 
     /// <summary>The clocks take turns, so that no number of timers on one of them holds up the other.</summary>
-    private DueTimer? SelectDue(Timer<TCommand> next, ApplyContext context, bool allowsWallClock, MonotonicTime now)
+    private DueTimer? SelectDue(RaftTimer<TState> next, ApplyContext context, bool allowsWallClock, MonotonicTime now)
     {
         DueTimer? PrepareElapsed() => Prepare(elapsedClock, next, context, isAllowed: true, now);
         DueTimer? PrepareWallClock() => Prepare(wallClock, next, context, allowsWallClock, now);
@@ -130,9 +129,9 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     }
 
     /// <returns>Null if no timer of the clock is due, or it is in backoff, or has a command that must not enter the log.</returns>
-    private DueTimer? Prepare(TimerClock clock, Timer<TCommand> next, ApplyContext context, bool isAllowed, MonotonicTime now)
+    private DueTimer? Prepare(TimerClock clock, RaftTimer<TState> next, ApplyContext context, bool isAllowed, MonotonicTime now)
     {
-        if (clock.Find(next).Case is not ValueTuple<long, TCommand>(var due, var command)) return null;
+        if (clock.Find(next).Case is not ValueTuple<long, ICommand<TState>>(var due, var command)) return null;
 
         var time = clock.GetTime(context);
         if (!isAllowed || due > time)
@@ -159,7 +158,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     }
 
     /// <summary>Returns whether another timer is due after this one, and is not simply one more with the same deadline.</summary>
-    private static bool MayLoop(DueTimer timer, Timer<TCommand> following, ApplyContext context)
+    private static bool MayLoop(DueTimer timer, RaftTimer<TState> following, ApplyContext context)
     {
         var (time, followingDue) = (timer.Clock.GetTime(context), timer.Clock.GetDue(following));
         return followingDue <= time && (followingDue > timer.Due || timer.Due == time);
@@ -185,7 +184,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
 
             for (var length = 1; length < TimerLoop.MinLength; length++)
             {
-                if (clock.Find(next).Case is not ValueTuple<long, TCommand>(var due, var command) || due > timer.Due) return false;
+                if (clock.Find(next).Case is not ValueTuple<long, ICommand<TState>>(var due, var command) || due > timer.Due) return false;
 
                 (after, next) = Fire(after, command, onTime with { Index = context.Index + length });
             }
@@ -199,13 +198,13 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         }
     }
 
-    private (TState State, Timer<TCommand> Next) Fire(TState state, TCommand command, ApplyContext context)
+    private (TState State, RaftTimer<TState> Next) Fire(TState state, ICommand<TState> command, ApplyContext context)
     {
         var after = stateMachine.Apply(state, command, context with { IsLookahead = true }).State;
-        return (after, stateMachine.GetNextTimer(after).IfNone(default(Timer<TCommand>)));
+        return (after, stateMachine.GetNextTimer(after) ?? default);
     }
 
-    private (ReadOnlyMemory<byte> Bytes, string? Problem) Serialize(TCommand command)
+    private (ReadOnlyMemory<byte> Bytes, string? Problem) Serialize(ICommand<TState> command)
     {
         try
         {
@@ -213,7 +212,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
             var maxBytes = node.Options.Limits.MaxCommandBytes;
             return (prepared.Bytes, prepared.Bytes.Length > maxBytes
                 ? TextFormat.Invariant($"it has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {maxBytes}")
-                : prepared.FindMissingLevel(node, part));
+                : prepared.FindMissingLevel(node, machineName));
         }
         catch (Exception failure)
         {
@@ -235,11 +234,11 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         }
     }
 
-    private bool IsStillNext(Timer<TCommand> next, DueTimer fired) => fired.Clock.Find(next)
+    private bool IsStillNext(RaftTimer<TState> next, DueTimer fired) => fired.Clock.Find(next)
         .Exists(timer => timer.Due == fired.Due && Serialize(timer.Command).Bytes.Span.SequenceEqual(fired.Bytes.Span));
 
     private string Format(ReadOnlyMemory<byte> command) => CommandText.Format(stateMachine.CommandSerializer, command);
 
     /// <param name="Due">In ticks of its clock.</param>
-    private sealed record DueTimer(TimerClock Clock, long Due, TCommand Command, ReadOnlyMemory<byte> Bytes);
+    private sealed record DueTimer(TimerClock Clock, long Due, ICommand<TState> Command, ReadOnlyMemory<byte> Bytes);
 }

@@ -9,11 +9,11 @@ internal sealed class TimerAlarm(Action<Input> report)
     private readonly Dictionary<AlarmKind, SortedDictionary<string, string>> messagesByKind = [];
 
     /// <summary>Takes a change of one state machine: its new problem, or null.</summary>
-    public void Set(string part, AlarmKind kind, string? problem)
+    public void Set(string name, AlarmKind kind, string? problem)
     {
         var messages = messagesByKind.GetValueOrDefault(kind) ?? (messagesByKind[kind] = new(StringComparer.Ordinal));
-        if (problem is null) messages.Remove(part);
-        else messages[part] = part == PartLevel.Main ? problem : $"{problem} (in the part '{part}')";
+        if (problem is null) messages.Remove(name);
+        else messages[name] = name == StateMachineLevel.Main ? problem : $"{problem} (in the state machine '{name}')";
         report(new Input.AlarmChanged(kind, Optional(messages.Values.FirstOrDefault())));
     }
 }

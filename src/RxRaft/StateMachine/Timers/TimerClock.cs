@@ -17,12 +17,12 @@ internal sealed class TimerClock(bool isWallClock)
         DelayEnd > now ? DelayEnd : MonotonicTime.Never);
 
     /// <summary>Returns the timer of this clock, if there is one.</summary>
-    public Option<(long Due, TCommand Command)> Find<TCommand>(Timer<TCommand> next) => isWallClock
-        ? next.AtWallClock.Map(timer => (timer.Time.UtcTicks, timer.Command))
-        : next.AtElapsedTime.Map(timer => (timer.ElapsedTime.Ticks, timer.Command));
+    public Option<(long Due, ICommand<TState> Command)> Find<TState>(RaftTimer<TState> next) => isWallClock
+        ? next.AtWallClock.ToOption().Map(timer => (timer.Time.UtcTicks, timer.Command))
+        : next.AtElapsedTime.ToOption().Map(timer => (timer.ElapsedTime.Ticks, timer.Command));
 
     /// <summary>Returns when the timer of this clock is due; <see cref="long.MaxValue"/> if there is none.</summary>
-    public long GetDue<TCommand>(Timer<TCommand> next) => Find(next).Map(timer => timer.Due).IfNone(long.MaxValue);
+    public long GetDue<TState>(RaftTimer<TState> next) => Find(next).Map(timer => timer.Due).IfNone(long.MaxValue);
 
     public long GetTime(ApplyContext context) => isWallClock ? context.WallClock.UtcTicks : context.ElapsedTime.Ticks;
 

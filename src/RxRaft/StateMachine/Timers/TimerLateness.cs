@@ -9,11 +9,11 @@ internal readonly record struct TimerLateness(Option<MonotonicTime> OverdueSince
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns for how long the older of the next timers has been due; zero if none is.</summary>
-    public static TimeSpan GetOverdueTime<TCommand>(Timer<TCommand> next, ApplyContext context)
+    public static TimeSpan GetOverdueTime<TState>(RaftTimer<TState> next, ApplyContext context)
     {
         // A timer may have any time, such as TimeSpan.MinValue for "at once".
-        var elapsedTime = next.AtElapsedTime.Map(timer => Durations.Max(timer.ElapsedTime, -Limit)).IfNone(context.ElapsedTime);
-        var date = next.AtWallClock.Map(timer => timer.Time).IfNone(context.WallClock);
+        var elapsedTime = next.AtElapsedTime is var (due, _) ? Durations.Max(due, -Limit) : context.ElapsedTime;
+        var date = next.AtWallClock?.Time ?? context.WallClock;
         return Durations.Max(TimeSpan.Zero, Durations.Max(context.ElapsedTime - elapsedTime, context.WallClock - date));
     }
 

@@ -11,9 +11,8 @@ namespace RxRaft;
 /// <param name="clock">Ends the waits. It does not need the thread pool.</param>
 /// <param name="report">Submits an input to the node.</param>
 /// <param name="setAlarm">Gets each change of an alarm: its message, or null at its end.</param>
-internal sealed class TimerRunner<TState, TCommand, TResult>(
-    DueTimers<TState, TCommand, TResult> dueTimers, LocalNodeView view, IScheduler clock, Action<Input> report,
-    Action<AlarmKind, string?> setAlarm)
+internal sealed class TimerRunner<TState>(
+    DueTimers<TState> dueTimers, LocalNodeView view, IScheduler clock, Action<Input> report, Action<AlarmKind, string?> setAlarm)
 {
     /// <summary>A restart can lose the time since the last tick. So a timer is late by about an eighth of its remaining time.</summary>
     private const int TicksPerRemainingTime = 8;
@@ -57,7 +56,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
 
     /// <summary>Submits the timers that are due, and waits for the next one.</summary>
     /// <param name="applied">The state machine after the entries that it has applied; null if it has stopped applying.</param>
-    public void Check(ReplicatedStateBuilder<TState, TResult>? applied)
+    public void Check(ReplicatedStateBuilder<TState, RaftResult>? applied)
     {
         var node = view.State;
         var isSearching = lookahead is { HasEnded: false };
@@ -89,7 +88,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
         if (isSearching) WakeBy(view.Now + PollInterval);
     }
 
-    private void CheckAsLeader(NodeState node, ReplicatedStateBuilder<TState, TResult> applied)
+    private void CheckAsLeader(NodeState node, ReplicatedStateBuilder<TState, RaftResult> applied)
     {
         if (TimerEntries.ArePending(node, applied.LastApplied)) return;     // the next check follows when they are applied
 
@@ -113,13 +112,13 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
         }
     }
 
-    private void FireOrWait(NodeState node, ReplicatedStateBuilder<TState, TResult> applied, MonotonicTime now)
+    private void FireOrWait(NodeState node, ReplicatedStateBuilder<TState, RaftResult> applied, MonotonicTime now)
     {
         lookahead = null;
         var next = dueTimers.GetNext(applied.State, now);
         var allowsWallClock = WallClocks.IsConfirmed(node);
         var overdue = dueTimers.IsNextUnknown ? TimeSpan.MaxValue : TimeSpan.Zero;
-        if (next.AtElapsedTime.IsSome || next.AtWallClock.IsSome)
+        if (!next.IsEmpty)
         {
             // Entries that are not applied yet add to the elapsed time, so a command that is appended now gets at least this one.
             var elapsedTime = applied.ElapsedTime + (now - node.LastCommandTime);
@@ -138,7 +137,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
 
         WakeBy(dueTimers.GetBackoffEnd(now));
         lateness = node.IsServicePaused ? default : lateness.Observe(overdue, now);     // a pause counts as an outage
-        SetAlarm(DescribeProblem(waitsForClocks: next.AtWallClock.IsSome && !allowsWallClock));
+        SetAlarm(DescribeProblem(waitsForClocks: next.AtWallClock is not null && !allowsWallClock));
         if (overdue > TimeSpan.Zero) WakeBy(now + PollInterval);
         if (lookahead is not null) StartLookahead(lookahead, wake);     // last, because it takes over the due timers
     }
@@ -151,9 +150,9 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
     }
 
     /// <summary>Returns when the leader must record the time. The first tick of a term is immediate: the term may be short.</summary>
-    private static MonotonicTime GetTickTime(Timer<TCommand> next, ApplyContext context, NodeState node, bool hasTimeOfTerm)
+    private static MonotonicTime GetTickTime(RaftTimer<TState> next, ApplyContext context, NodeState node, bool hasTimeOfTerm)
     {
-        if (next.AtElapsedTime.Case is not ValueTuple<TimeSpan, TCommand>(var due, _) || due <= context.ElapsedTime)
+        if (next.AtElapsedTime is not var (due, _) || due <= context.ElapsedTime)
             return MonotonicTime.Never;
         if (!hasTimeOfTerm) return MonotonicTime.Zero;
 
@@ -162,12 +161,12 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
     }
 
     /// <summary>Returns when the next timer must be checked. One that is due is in backoff, or waits for the other clocks.</summary>
-    private static MonotonicTime GetDueTime(Timer<TCommand> next, ApplyContext context, bool allowsWallClock, MonotonicTime now)
+    private static MonotonicTime GetDueTime(RaftTimer<TState> next, ApplyContext context, bool allowsWallClock, MonotonicTime now)
     {
         var wait = MaxTickInterval;
-        if (next.AtElapsedTime.Case is ValueTuple<TimeSpan, TCommand>(var time, _) && time > context.ElapsedTime)
+        if (next.AtElapsedTime is var (time, _) && time > context.ElapsedTime)
             wait = Min(wait, time - context.ElapsedTime);
-        if (next.AtWallClock.Case is ValueTuple<DateTimeOffset, TCommand>(var date, _))
+        if (next.AtWallClock is var (date, _))
             wait = Min(Min(wait, PollInterval), date > context.WallClock ? RoundUp(date - context.WallClock)
                 : allowsWallClock ? PollInterval
                 : RetryBackoff);

@@ -17,19 +17,27 @@ internal sealed record ClientVersion(
     /// <summary>A client that says nothing about itself. It is served at every feature level.</summary>
     public static readonly ClientVersion Unknown = FromProto(new());
 
-    /// <summary>The parts that it uses besides the main state machine, for operators. A request may name others.</summary>
-    public IReadOnlyList<PartSupport> Parts { get; init => field = value.ToValueList(); } = ValueList<PartSupport>.Empty;
+    /// <summary>The state machines that it uses besides the main one, for operators. A request may name others.</summary>
+    public IReadOnlyList<StateMachineSupport> StateMachines { get; init => field = value.ToValueList(); } =
+        ValueList<StateMachineSupport>.Empty;
 
-    /// <summary>Describes this process as a client of a state machine.</summary>
-    public static ClientVersion Of<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) => new(
-        Sanitize(ProgramVersion.Application), Sanitize(ProgramVersion.OfApplication), Sanitize(ProgramVersion.OfLibrary),
-        stateMachine.MinFeatureLevel, stateMachine is NoStateMachine ? 0 : stateMachine.MaxFeatureLevel);
+    /// <summary>Describes this process as a client of some state machines.</summary>
+    public static ClientVersion Of(IReadOnlyList<StateMachineSupport> stateMachines)
+    {
+        var main = stateMachines.FirstOrDefault(machine => machine.Name == StateMachineLevel.Main);
+        return new(
+            Sanitize(ProgramVersion.Application), Sanitize(ProgramVersion.OfApplication), Sanitize(ProgramVersion.OfLibrary),
+            main?.MinFeatureLevel ?? 0, main?.MaxFeatureLevel ?? 0)
+        {
+            StateMachines = [.. stateMachines.Where(machine => machine.Name != StateMachineLevel.Main)],
+        };
+    }
 
     public static ClientVersion FromProto(Proto.ClientVersion proto) => new(
         Sanitize(proto.Application), Sanitize(proto.ApplicationVersion), Sanitize(proto.LibraryVersion),
         Math.Max(0, proto.MinFeatureLevel), Math.Max(0, proto.MaxFeatureLevel))
     {
-        Parts = MetadataEncoding.FromProto(proto.Parts ?? new()),
+        StateMachines = MetadataEncoding.FromProto(proto.StateMachines ?? new()),
     };
 
     public Proto.ClientVersion ToProto() => new()
@@ -39,7 +47,7 @@ internal sealed record ClientVersion(
         LibraryVersion = LibraryVersion,
         MinFeatureLevel = MinFeatureLevel,
         MaxFeatureLevel = MaxFeatureLevel,
-        Parts = Parts is [] ? null : MetadataEncoding.ToProto(Parts),
+        StateMachines = StateMachines is [] ? null : MetadataEncoding.ToProto(StateMachines),
     };
 
     /// <summary>Allows no character that could control a terminal, reverse a line, or look like another column of a table.</summary>

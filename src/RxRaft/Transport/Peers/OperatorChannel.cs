@@ -17,7 +17,7 @@ internal sealed class OperatorChannel(TransportContext context, Func<NodeId, Rem
     /// <summary>Returns the reply to a request of a peer. Runs on a worker. By default the reply is empty.</summary>
     public Func<NodeId, byte[], Task<byte[]>> Handler { get; set; } = (_, _) => Task.FromResult<byte[]>([]);
 
-    /// <summary>Returns the reply to a renewal, for the name of a part. Runs on a worker. By default the reply is empty.</summary>
+    /// <summary>Returns the reply to a renewal, for the name of a state machine. Runs on a worker. By default the reply is empty.</summary>
     public Func<string, byte[], byte[]> RenewalHandler { get; set; } = (_, _) => [];
 
     /// <summary>Returns the time since the last Raft message from a peer; null if there was none.</summary>
@@ -28,12 +28,12 @@ internal sealed class OperatorChannel(TransportContext context, Func<NodeId, Rem
     /// <returns>Null if the request was certainly not executed: there is no connection, or the peer serves no requests.</returns>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the request may still be executed.</exception>
     public Task<byte[]?> RequestAsync(NodeId peer, byte[] request, CancellationToken cancellationToken) =>
-        SendAsync(peer, part: "", request, cancellationToken);
+        SendAsync(peer, machineName: "", request, cancellationToken);
 
-    /// <summary>Sends a renewal of leases in a part, and waits for its reply.</summary>
+    /// <summary>Sends a renewal of leases in a state machine, and waits for its reply.</summary>
     /// <inheritdoc cref="RequestAsync"/>
-    public Task<byte[]?> RenewAsync(NodeId peer, string part, byte[] request, CancellationToken cancellationToken) =>
-        SendAsync(peer, part, request, cancellationToken);
+    public Task<byte[]?> RenewAsync(NodeId peer, string machineName, byte[] request, CancellationToken cancellationToken) =>
+        SendAsync(peer, machineName, request, cancellationToken);
 
     /// <summary>Processes a request or a reply, without delaying the connection's thread.</summary>
     /// <exception cref="InvalidFrameException">The message is malformed.</exception>
@@ -45,13 +45,13 @@ internal sealed class OperatorChannel(TransportContext context, Func<NodeId, Rem
         else if (pending.TryGetValue((peer, message.Id), out var reply)) workers.Run(() => reply.TrySetResult(message.Body.ToByteArray()));
     }
 
-    private async Task<byte[]?> SendAsync(NodeId peer, string part, byte[] request, CancellationToken cancellationToken)
+    private async Task<byte[]?> SendAsync(NodeId peer, string machineName, byte[] request, CancellationToken cancellationToken)
     {
         var id = Interlocked.Increment(ref lastId);
         var reply = pending[(peer, id)] = new();
         try
         {
-            if (!TrySend(peer, Proto.Kind.OperatorRequest, id, request, part)) return null;
+            if (!TrySend(peer, Proto.Kind.OperatorRequest, id, request, machineName)) return null;
 
             return await reply.Task.WaitAsync(cancellationToken).ContinueInline() is { Length: > 0 } body ? body : null;
         }
@@ -63,10 +63,10 @@ internal sealed class OperatorChannel(TransportContext context, Func<NodeId, Rem
 
     private async Task ReplyAsync(NodeId peer, Proto.OperatorMessage request)
     {
-        var (body, isRenewal) = (request.Body.ToByteArray(), request.Part.Length > 0);
+        var (body, isRenewal) = (request.Body.ToByteArray(), request.StateMachine.Length > 0);
         try
         {
-            var reply = isRenewal ? RenewalHandler(request.Part, body) : await Handler(peer, body).ContinueInline();
+            var reply = isRenewal ? RenewalHandler(request.StateMachine, body) : await Handler(peer, body).ContinueInline();
             TrySend(peer, Proto.Kind.OperatorReply, request.Id, reply);
         }
         catch (Exception failure)
@@ -76,6 +76,6 @@ internal sealed class OperatorChannel(TransportContext context, Func<NodeId, Rem
         }
     }
 
-    private bool TrySend(NodeId peer, Proto.Kind kind, ulong id, byte[] body, string part = "") =>
-        findPeer(peer)?.Queue.TrySend(kind, new() { Id = id, Body = ByteString.CopyFrom(body), Part = part }) == true;
+    private bool TrySend(NodeId peer, Proto.Kind kind, ulong id, byte[] body, string machineName = "") =>
+        findPeer(peer)?.Queue.TrySend(kind, new() { Id = id, Body = ByteString.CopyFrom(body), StateMachine = machineName }) == true;
 }

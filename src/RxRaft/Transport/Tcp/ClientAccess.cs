@@ -29,12 +29,12 @@ internal sealed class ClientAccess(string? name, ClientPermissions? permissions,
             : name is null ? "remote clients" : $"the client '{name}'");
 
     /// <returns>Null if the client has the permission.</returns>
-    public RequestOutcome.Rejected? Check(string part, bool isWrite)
+    public RequestOutcome.Rejected? Check(string machineName, bool isWrite)
     {
-        if (permissions?.Allows(part, isWrite) != false) return null;
+        if (permissions?.Allows(machineName, isWrite) != false) return null;
 
         var (verb, list) = isWrite ? ("change", nameof(permissions.Write)) : ("read", nameof(permissions.Read));
-        return Refuse($"may not {verb} '{ClientPermissions.GetName(part)}': add that to Clients:{name}:{list} at every node");
+        return Refuse($"may not {verb} '{ClientPermissions.GetName(machineName)}': add that to Clients:{name}:{list} at every node");
     }
 
     public RequestOutcome.Rejected RefuseForeignLease() =>

@@ -37,7 +37,7 @@ internal sealed class ClientAdmission(TransportContext context)
     /// <summary>Whether a host will set the <see cref="Handler"/>. Then no start takes too long.</summary>
     public bool IsHandlerPromised { get; set; }
 
-    /// <summary>Returns how a part now rejects a client's requests because of the client's version; null if it serves them.</summary>
+    /// <summary>Returns how a state machine now rejects a client's requests because of its version; null if it serves them.</summary>
     public Func<string, ClientVersion, RequestOutcome.Rejected?> FindRejection { get; set; } = (_, _) => null;
 
     /// <summary>Gets the address of a client and the reason when a request is refused, on any thread. It must not block.</summary>

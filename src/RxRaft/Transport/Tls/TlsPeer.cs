@@ -53,6 +53,9 @@ internal sealed class TlsPeer(TlsCredentials credentials)
         return result.Problem;
     }
 
+    /// <summary>The result of <see cref="CheckAgain"/>, for a package that does not reference LanguageExt.</summary>
+    public string? FindTrustProblem(TlsCredentials current, DateTimeOffset now) => CheckAgain(current, now).Case as string;
+
     /// <returns>False if the peer has changed its certificate. True does not mean that it is trusted.</returns>
     private bool TryRecord(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, CertificateUsage usage)
     {

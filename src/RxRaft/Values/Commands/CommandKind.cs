@@ -1,6 +1,6 @@
+using System.Buffers;
 using System.Linq;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 
 namespace RxRaft;
 
@@ -10,8 +10,6 @@ internal abstract class CommandKind<TState>(RaftCommandAttribute declaration, Ty
     private bool? mayContainCommands;
 
     public string Name => declaration.Name;
-
-    public JsonEncodedText EncodedName { get; } = JsonEncodedText.Encode(declaration.Name);
 
     public int FeatureLevel => declaration.FeatureLevel;
 
@@ -24,15 +22,18 @@ internal abstract class CommandKind<TState>(RaftCommandAttribute declaration, Ty
     /// <summary>Whether it has another command as a member, for example to schedule it.</summary>
     public bool MayContainCommands => mayContainCommands ??= SchemaDigest.FindTypes(type).Contains(typeof(ICommand<TState>));
 
-    public abstract (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context);
+    public abstract (TState State, RaftResult Result) Apply(
+        ICommandApplier<TState> applier, TState state, ICommand<TState> command, ApplyContext context);
 
-    public abstract ICommand<TState> ReadCommand(ReadOnlySpan<byte> json, JsonSerializerOptions options);
+    /// <summary>Reads a command that is a member of another value.</summary>
+    public abstract ICommand<TState> Read(ref Utf8JsonReader reader, JsonSerializerOptions options);
 
-    public abstract RaftResult ReadResult(ReadOnlySpan<byte> json, JsonSerializerOptions options);
-
+    /// <summary>Writes a command that is a member of another value.</summary>
     public abstract void Write(Utf8JsonWriter writer, ICommand<TState> command, JsonSerializerOptions options);
 
-    public abstract void Write(Utf8JsonWriter writer, RaftResult result, JsonSerializerOptions options);
+    public abstract ContentSerializer<ICommand<TState>> CreateCommandSerializer(ISerializerSource source);
+
+    public abstract ContentSerializer<RaftResult> CreateResultSerializer(ISerializerSource source);
 }
 
 /// <inheritdoc cref="CommandKind{TState}"/>
@@ -40,28 +41,39 @@ internal sealed class CommandKind<TState, TCommand, TResult>(RaftCommandAttribut
     : CommandKind<TState>(declaration, typeof(TCommand), typeof(TResult))
     where TCommand : ICommand<TState, TResult>
 {
-    // Nearly all calls of one method have the same options.
-    private JsonTypeInfo<TCommand>? readCommand, writtenCommand;
-    private JsonTypeInfo<TResult>? readResult, writtenResult;
-
-    public override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
+    public override (TState State, RaftResult Result) Apply(
+        ICommandApplier<TState> applier, TState state, ICommand<TState> command, ApplyContext context)
     {
-        var (next, result) = ((TCommand)command).Apply(state, context);
+        var (next, result) = applier.Apply(state, (ICommand<TState, TResult>)command, context);
         return (next, RaftResult.Create<TCommand, TResult>(result));
     }
 
-    public override ICommand<TState> ReadCommand(ReadOnlySpan<byte> json, JsonSerializerOptions options) =>
-        JsonSerializer.Deserialize(json, GetContract(ref readCommand, options)) ?? throw new JsonException($"The command '{Name}' is null");
-
-    public override RaftResult ReadResult(ReadOnlySpan<byte> json, JsonSerializerOptions options) =>
-        RaftResult.Create<TCommand, TResult>(JsonSerializer.Deserialize(json, GetContract(ref readResult, options))!);
+    public override ICommand<TState> Read(ref Utf8JsonReader reader, JsonSerializerOptions options) =>
+        RequireValue(JsonSerializer.Deserialize(ref reader, options.GetContract<TCommand>()));
 
     public override void Write(Utf8JsonWriter writer, ICommand<TState> command, JsonSerializerOptions options) =>
-        JsonSerializer.Serialize(writer, (TCommand)command, GetContract(ref writtenCommand, options));
+        JsonSerializer.Serialize(writer, (TCommand)command, options.GetContract<TCommand>());
 
-    public override void Write(Utf8JsonWriter writer, RaftResult result, JsonSerializerOptions options) =>
-        JsonSerializer.Serialize(writer, result.Unwrap<TResult>(), GetContract(ref writtenResult, options));
+    public override ContentSerializer<ICommand<TState>> CreateCommandSerializer(ISerializerSource source) =>
+        new Content<ICommand<TState>, TCommand>(source, static command => (TCommand)command, RequireValue);
 
-    private static JsonTypeInfo<T> GetContract<T>(ref JsonTypeInfo<T>? latest, JsonSerializerOptions options) =>
-        latest is { } known && known.Options == options ? known : latest = options.GetContract<T>();
+    public override ContentSerializer<RaftResult> CreateResultSerializer(ISerializerSource source) =>
+        new Content<RaftResult, TResult>(source, static result => result.Unwrap<TResult>(), RaftResult.Create<TCommand, TResult>);
+
+    private ICommand<TState> RequireValue(TCommand? command) => command ?? throw new JsonException($"The command '{Name}' is null");
+
+    private sealed class Content<T, TValue>(ISerializerSource source, Func<T, TValue> unwrap, Func<TValue, T> wrap) : ContentSerializer<T>
+    {
+        private readonly ISerializer<TValue> serializer =
+            source.CreateSerializer<TValue>() ?? new SystemTextJsonSerializer<TValue>(source.JsonOptions);
+
+        public override Type Type => typeof(TValue);
+
+        public override JsonSerializerOptions? JsonOptions => (serializer as SystemTextJsonSerializer<TValue>)?.Options;
+
+        public override void Write(T value, IBufferWriter<byte> writer) => serializer.Serialize(unwrap(value), writer);
+
+        public override T Read(ReadOnlyMemory<byte> bytes, bool isAnswer) =>
+            wrap(isAnswer ? serializer.ReadAnswer(bytes) : serializer.Deserialize(bytes));
+    }
 }

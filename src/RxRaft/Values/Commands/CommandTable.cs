@@ -3,11 +3,10 @@ using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
-/// <summary>The typed commands of one state machine, by their classes and by their stored names. Thread-safe.</summary>
+/// <summary>The commands of one state machine, by their classes and by their stored names. Thread-safe.</summary>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
 internal sealed class CommandTable<TState>
 {
@@ -32,25 +31,20 @@ internal sealed class CommandTable<TState>
 
     public IEnumerable<CommandKind<TState>> Kinds => byType.Values;
 
-    public JsonConverter[] Converters => [new CommandConverter<TState>(this), new RaftResultConverter<TState>(this)];
-
     private static string Contract => $"ICommand<{TypeNotKeptException.FormatName(typeof(TState))}, TResult>";
 
     private static string Remedy => "declare each command in the assembly of the state machine or of its state, "
-        + "or pass the types of all commands to the constructor of JsonStateMachine";
+        + "or pass the types of all commands to the constructor of RaftStateMachine";
 
     /// <exception cref="ArgumentException">The state machine does not have this command.</exception>
-    public CommandKind<TState> this[Type command] => byType.TryGetValue(command, out var kind)
-        ? kind
-        : throw new ArgumentException($"{machine.Name} does not know the command {command.Name}: {Remedy}");
+    public CommandKind<TState> this[Type command] => byType.TryGetValue(command, out var kind) ? kind : throw CreateUnknown(command);
 
     /// <exception cref="JsonException">The state machine has no command with this stored name.</exception>
     public CommandKind<TState> this[string name] => byName.TryGetValue(name, out var kind) ? kind : throw new JsonException(
-        $"{machine.Name} has no command '{name}'. A new command needs a FeatureLevel, and a stored name must never change");
+        $"{machine.Name} has no command '{name}'. A new command needs a FeatureLevel, and a stored name must never change. "
+        + "If the command is for another state machine, give that one the same Name at all nodes and clients");
 
-    /// <summary>Returns the table of a state machine, also through a wrapper; null if it has no typed commands.</summary>
-    public static CommandTable<TState>? Find<TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) =>
-        stateMachine.GetJsonOptions().Converters.OfType<CommandConverter<TState>>().FirstOrDefault()?.Table;
+    public ArgumentException CreateUnknown(Type command) => new($"{machine.Name} does not know the command {command.Name}: {Remedy}");
 
     /// <returns>Why the type cannot be a command, with the remedy; null if it was added.</returns>
     private string? TryAdd(Type type)

@@ -1,12 +1,16 @@
 namespace RxRaft;
 
 /// <summary>A command for a state, with any type of result. Implement <see cref="ICommand{TState, TResult}"/>.</summary>
-/// <typeparam name="TState">The state of a <see cref="JsonStateMachine{TState}"/>.</typeparam>
+/// <typeparam name="TState">The state of a <see cref="RaftStateMachine{TState}"/>.</typeparam>
 public interface ICommand<TState>;
 
 /// <summary>A command with its own rule and its own type of result. It needs a <see cref="RaftCommandAttribute"/>.</summary>
-/// <typeparam name="TState">The state of a <see cref="JsonStateMachine{TState}"/>.</typeparam>
-/// <typeparam name="TResult">What <c>ProposeAsync</c> returns for it. Results are kept for retries, so they must be immutable.</typeparam>
+/// <typeparam name="TState">The state of a <see cref="RaftStateMachine{TState}"/>.</typeparam>
+/// <typeparam name="TResult">
+/// What <c>ProposeAsync</c> returns for it. Results are kept for retries (§6.3), so they must be immutable. A snapshot drops a result that
+/// cannot be written, is read back differently, or has more than 16 MiB; a repeated request may then get a
+/// <see cref="ResultLostException"/>.
+/// </typeparam>
 public interface ICommand<TState, TResult> : ICommand<TState>
 {
     /// <summary>Applies this command to a state.</summary>

@@ -12,6 +12,6 @@ public sealed class RaftCommandAttribute(string name) : Attribute
     public int FeatureLevel { get; init; } = 1;
 
     /// <summary>Whether the command removes data, and so is accepted at the limit of a state, a log or a disk. By default false.</summary>
-    /// <remarks>See <see cref="IStateMachine{TState, TCommand, TResult}.FreesMemory"/>.</remarks>
+    /// <remarks>See <see cref="RaftStateMachine{TState}.FreesMemory"/>.</remarks>
     public bool FreesMemory { get; init; }
 }

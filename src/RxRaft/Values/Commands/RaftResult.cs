@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 
 namespace RxRaft;
 
-/// <summary>The result of any <see cref="ICommand{TState, TResult}"/>, for APIs with all commands, such as the feed. Immutable.</summary>
+/// <summary>The result of any <see cref="ICommand{TState, TResult}"/>, as a node keeps it. Immutable.</summary>
 /// <remarks>Two are equal if their commands have the same type, and their values are equal.</remarks>
-public readonly record struct RaftResult
+internal readonly record struct RaftResult
 {
     // A node keeps millions of results for its feed and its idempotency keys. An object for each number would slow the garbage collector.
     // So a small value is in these bits, and all results of its command share one holder.
@@ -17,16 +17,7 @@ public readonly record struct RaftResult
     /// <summary>What the command's <c>Apply</c> has returned.</summary>
     public object? Value => holder?.Box(bits);
 
-    internal Type CommandType => holder?.CommandType ?? throw new InvalidOperationException("No command has returned this result");
-
-    /// <summary>Returns the value with the type that its command declares.</summary>
-    /// <param name="command">The command of this result, or any other of the same type.</param>
-    /// <exception cref="ArgumentException">This is the result of another type of command.</exception>
-    public TResult For<TState, TResult>(ICommand<TState, TResult> command)
-    {
-        ArgumentNullException.ThrowIfNull(command);
-        return Unwrap<TResult>(command.GetType());
-    }
+    public Type CommandType => holder?.CommandType ?? throw new InvalidOperationException("No command has returned this result");
 
     /// <inheritdoc/>
     public bool Equals(RaftResult other) => (holder == other.holder && bits == other.bits)
@@ -40,7 +31,7 @@ public readonly record struct RaftResult
 
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(RaftResult))]     // for ObjectSizes
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(Holder<>))]
-    internal static RaftResult Create<TCommand, TResult>(TResult value)
+    public static RaftResult Create<TCommand, TResult>(TResult value)
     {
         if (!FitsIntoBits<TResult>()) return new(new Holder<TCommand, TResult>(value), 0);
 
@@ -50,15 +41,21 @@ public readonly record struct RaftResult
     }
 
     /// <summary>Returns whether the result of any state machine may keep objects alive.</summary>
-    internal static bool MayHoldObjects<TResult>(TResult result) =>
+    public static bool MayHoldObjects<TResult>(TResult result) =>
         RuntimeHelpers.IsReferenceOrContainsReferences<TResult>() && result is not RaftResult { holder.IsShared: true };
 
-    /// <exception cref="ArgumentException">This is the result of another type of command.</exception>
-    internal TResult Unwrap<TResult>(Type command) => command == CommandType ? Unwrap<TResult>() : throw new ArgumentException(
+    /// <summary>Returns the value for the caller that has proposed a type of command.</summary>
+    /// <exception cref="ArgumentException">It is the result of another type of command.</exception>
+    public static TResult Select<TResult>(Type command, RaftResult result) => result.RequireCommand(command).Unwrap<TResult>();
+
+    /// <inheritdoc cref="Select"/>
+    public static object? SelectValue(Type command, RaftResult result) => result.RequireCommand(command).Value;
+
+    public TResult Unwrap<TResult>() => ((Holder<TResult>)holder!).Read(bits);
+
+    private RaftResult RequireCommand(Type command) => command == CommandType ? this : throw new ArgumentException(
         $"The result belongs to a {CommandType.Name}, not to a {command.Name}. If both were proposed with the same idempotency key, "
         + $"the {command.Name} was not applied: give each request its own key");
-
-    internal TResult Unwrap<TResult>() => ((Holder<TResult>)holder!).Read(bits);
 
     private static bool FitsIntoBits<T>() => !RuntimeHelpers.IsReferenceOrContainsReferences<T>() && Unsafe.SizeOf<T>() <= sizeof(long);
 

@@ -35,7 +35,7 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
     public static Type[] FindDerivedTypes(Type type, Assembly assembly) => type.IsSealed ? [] : DerivedTypes.GetOrAdd(
         (type, assembly), _ => [.. GetTypes(assembly).Where(other => other != type && !other.IsGenericType && other.IsAssignableTo(type))]);
 
-    /// <summary>Returns the derived types that are declared beside a type. For typed commands, that is beside their state.</summary>
+    /// <summary>Returns the derived types that are declared beside a type. For commands, that is beside their state.</summary>
     public static Type[] FindDerivedTypes(Type type) =>
         FindDerivedTypes(type, (ValueShape.IsOneOf(type, typeof(ICommand<>)) ? type.GenericTypeArguments[0] : type).Assembly);
 

@@ -36,8 +36,8 @@ internal static class ValueDifference
 
         return expected.Comparer != actual.Comparer
             ? $"{path} has the comparer {expected.Comparer ?? "of its keys"}, which is not restored: use a key type that implements "
-                + "IComparable or IEquatable, or StringComparer.Ordinal. Only JsonStateMachine and SystemTextJsonSerializer.ForState "
-                + "also restore OrdinalIgnoreCase"
+                + "IComparable or IEquatable, or StringComparer.Ordinal. Only the default JSON serializer "
+                + "also restores OrdinalIgnoreCase"
             : $"{path} is of the class {expected.Class}, but is read back as {actual.Class}: "
                 + $"declare it as {expected.Class}, or convert it to {actual.Class}";
     }

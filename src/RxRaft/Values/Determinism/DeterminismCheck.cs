@@ -12,8 +12,8 @@ namespace RxRaft;
 /// <param name="depth">What is checked.</param>
 /// <param name="report">Gets each finding. It must not throw, because an exception could become the result of the command.</param>
 /// <param name="tries">Null at a real node, which leaves the collections of LanguageExt in their order.</param>
-internal sealed class DeterminismCheck<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> stateMachine, CheckDepth depth, Action<string> report, IHashTries? tries = null)
+internal sealed class DeterminismCheck<TState>(
+    IStateMachine<TState> stateMachine, CheckDepth depth, Action<string> report, IHashTries? tries = null)
 {
     private const string ClockAdvice = "Take times from ApplyContext.ElapsedTime, and put random values and new ids into the command";
     private const string ChangeInPlace = "changes the state that it gets. Return a copy instead";
@@ -24,7 +24,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     public long LastValueCount { get; private set; }
 
     /// <summary>Applies a command, and checks that.</summary>
-    public Execution Apply(TState state, TCommand command, ApplyContext context)
+    public Execution Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
         var before = Evaluate(() => ComputeDigest(state));
         var original = before.MayRepeat ? Evaluate(() => CopyIfMutable(command))! : command;
@@ -35,7 +35,8 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     }
 
     /// <summary>Applies a command that a node has applied before, and compares the two executions.</summary>
-    public Execution ApplyAgain((NodeId Node, Execution Execution) first, NodeId node, TState state, TCommand command, ApplyContext context)
+    public Execution ApplyAgain(
+        (NodeId Node, Execution Execution) first, NodeId node, TState state, ICommand<TState> command, ApplyContext context)
     {
         var execution = Execute(state, command, context);
         Check(command, context, () => CompareNodes(first, node, execution));
@@ -69,7 +70,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         return (digest, isComplete && depth == CheckDepth.SmallStates);
     }
 
-    private void Check(TCommand command, ApplyContext context, Func<string?> findProblem)
+    private void Check(ICommand<TState> command, ApplyContext context, Func<string?> findProblem)
     {
         if (Evaluate(findProblem) is { } problem) report($"the command at {context.Index} ({Evaluate(() => Format(command))}) {problem}");
     }
@@ -84,7 +85,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
             : $"gives a different {path} {nodes}. {ClockAdvice}; a snapshot can also change the order of a dictionary or set";
     }
 
-    private string? Repeat(Execution execution, TCommand command, ApplyContext context)
+    private string? Repeat(Execution execution, ICommand<TState> command, ApplyContext context)
     {
         if (FindDifference(execution, ExecuteAgain(execution.Before, command, context)) is { } path)
             return $"gives a different {path} when it is applied to the same state again. {ClockAdvice}";
@@ -100,7 +101,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         return RepeatOnAnotherMachine(execution, command, context);
     }
 
-    private string? RepeatOnAnotherMachine(Execution execution, TCommand command, ApplyContext context)
+    private string? RepeatOnAnotherMachine(Execution execution, ICommand<TState> command, ApplyContext context)
     {
         // Both changes at once, because usually neither matters.
         var restored = Restore(execution.Before);
@@ -133,7 +134,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         }
     }
 
-    private string? FindOrderDependence(Execution execution, TCommand command, ApplyContext context, HashOrder order)
+    private string? FindOrderDependence(Execution execution, ICommand<TState> command, ApplyContext context, HashOrder order)
     {
         var rewriter = CreateRewriter(order);
         var input = rewriter.Rewrite((State: execution.Before, Command: CopyIfMutable(command)));
@@ -145,14 +146,15 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     }
 
     /// <summary><c>Apply</c> may change its command, so each repetition needs its own.</summary>
-    private TCommand CopyIfMutable(TCommand command) =>
-        command is not null && IsMutable.GetOrAdd(command.GetType(), static type => MutableTypes.FindProblems(type, "command").Count > 0)
+    private ICommand<TState> CopyIfMutable(ICommand<TState> command) =>
+        IsMutable.GetOrAdd(command.GetType(), static type => MutableTypes.FindProblems(type, "command").Count > 0)
             ? stateMachine.CommandSerializer.Deserialize(stateMachine.CommandSerializer.ToBytes(command))
             : command;
 
-    private Execution ExecuteAgain(TState state, TCommand command, ApplyContext context) => Execute(state, CopyIfMutable(command), context);
+    private Execution ExecuteAgain(TState state, ICommand<TState> command, ApplyContext context) =>
+        Execute(state, CopyIfMutable(command), context);
 
-    private Execution Execute(TState state, TCommand command, ApplyContext context)
+    private Execution Execute(TState state, ICommand<TState> command, ApplyContext context)
     {
         try
         {
@@ -171,7 +173,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
 
         var (result, otherResult) = (one.Output.Result, other.Output.Result);
         return FindDifference(one.Output.State, other.Output.State)
-            ?? (ValueDifference.Find(result, otherResult, "result") is { } path
+            ?? (ValueDifference.Find(result.Value, otherResult.Value, "result") is { } path
                 && !ValueDifference.AreDeclaredEqual(result, otherResult) ? path : null);
     }
 
@@ -182,7 +184,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
 
     private object? GetComparedValue(TState state) => stateMachine.GetComparedValue(state);
 
-    private string Format(TCommand command) =>
+    private string Format(ICommand<TState> command) =>
         CommandText.Format(stateMachine.CommandSerializer, stateMachine.CommandSerializer.ToBytes(command));
 
     /// <summary>Keeps a failure of the check itself from becoming the result of a command.</summary>
@@ -204,14 +206,14 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     }
 
     /// <summary>One call of <c>Apply</c>.</summary>
-    public sealed record Execution(TState Before, (TState State, TResult Result) Output, Exception? Failure)
+    public sealed record Execution(TState Before, (TState State, RaftResult Result) Output, Exception? Failure)
     {
         public TState After => Failure is null ? Output.State : Before;
 
         public string FailureText => Failure is null ? "none" : $"{Failure.GetType().Name}: {Failure.Message}";
 
         /// <summary>Returns or throws what the state machine did.</summary>
-        public (TState State, TResult Result) GetOutput()
+        public (TState State, RaftResult Result) GetOutput()
         {
             if (Failure is not null) ExceptionDispatchInfo.Throw(Failure);
             return Output;
@@ -219,7 +221,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     }
 }
 
-/// <summary>How much a <see cref="DeterminismCheck{TState, TCommand, TResult}"/> does.</summary>
+/// <summary>How much a <see cref="DeterminismCheck{TState}"/> does.</summary>
 internal enum CheckDepth
 {
     /// <summary>It calls the state machine once, and looks for changes in the part that <see cref="ValueDigest.Sample"/> reads.</summary>

@@ -36,12 +36,6 @@ internal abstract class CaseConverter<T> : JsonConverter<T>, ICaseConverter
         return reader.Read() && reader.TokenType == JsonTokenType.EndObject ? value : throw CreateMalformed();
     }
 
-    /// <summary>Returns a declared type that covers all data of a value.</summary>
-    public virtual Type GetContentType(T value) => typeof(T);
-
-    /// <summary>Reads a value that is the whole document.</summary>
-    public virtual T ReadDocument(ReadOnlySpan<byte> json, JsonTypeInfo<T> contract) => JsonSerializer.Deserialize(json, contract)!;
-
     /// <param name="reader">At the name of the case; afterwards at the last token of its content.</param>
     protected abstract T ReadCase(ref Utf8JsonReader reader, JsonSerializerOptions options);
 

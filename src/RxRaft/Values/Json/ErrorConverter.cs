@@ -47,7 +47,7 @@ internal sealed class ErrorConverter(params UnionCase[] ownErrors) : CaseConvert
     }
 
     public static string DescribeListing(Type error) =>
-        $"add [JsonDerivedType(typeof({error.Name}), \"{error.Name}\")] to your class that derives from JsonStateMachine";
+        $"add [JsonDerivedType(typeof({error.Name}), \"{error.Name}\")] to your class that derives from RaftStateMachine";
 
     /// <summary>Leaves out what an application's error inherits and cannot set. Browsers need its code and its message.</summary>
     public static void OmitComputedProperties(JsonTypeInfo contract)

@@ -44,10 +44,15 @@ internal sealed class JsonContractCheck
     /// <param name="refusesCultures">Whether a collection that is read back with the order of a culture is a problem.</param>
     /// <param name="application">These are searched for classes that derive from <c>Error</c>.</param>
     public static IReadOnlyList<string> FindProblems(
-        Type type, JsonSerializerOptions options, string path, bool refusesCultures, params Assembly[] application)
+        Type type, JsonSerializerOptions options, string path, bool refusesCultures, params Assembly[] application) =>
+        FindProblems([(type, path)], options, refusesCultures, application);
+
+    /// <summary>Checks several types. One that they share is reported once.</summary>
+    public static IReadOnlyList<string> FindProblems(
+        IEnumerable<(Type Type, string Path)> roots, JsonSerializerOptions options, bool refusesCultures, Assembly[] application)
     {
         var check = new JsonContractCheck(options, refusesCultures, application);
-        check.CheckType(type, path);
+        foreach (var (type, path) in roots) check.CheckType(type, path);
         return check.problems;
     }
 
@@ -56,7 +61,7 @@ internal sealed class JsonContractCheck
     {
         var text = string.Join("; ", problems);
         return text.Contains(OrIgnore, StringComparison.Ordinal) || text.Contains(nameof(JsonConverter), StringComparison.Ordinal)
-            ? $"{text}. For a type that you cannot change, pass JsonSerializerOptions with its JsonConverter to JsonStateMachine"
+            ? $"{text}. For a type that you cannot change, pass JsonSerializerOptions with its JsonConverter to RaftStateMachine"
             : text;
     }
 
@@ -70,7 +75,7 @@ internal sealed class JsonContractCheck
         });
 
     /// <summary>Returns one text for each derived type that lacks its attribute, from the type's assembly and from another one.</summary>
-    public static IEnumerable<string> FindUnlistedTypes(Type type, JsonSerializerOptions options, string path, Assembly other)
+    private static IEnumerable<string> FindUnlistedTypes(Type type, JsonSerializerOptions options, string path, Assembly other)
     {
         if (type.IsSealed || ValueShape.IsLibraryType(type)) return [];
 
@@ -100,7 +105,7 @@ internal sealed class JsonContractCheck
             {
                 problems.Add($"{path} has no JSON contract, and this program makes none by reflection: "
                     + $"{TypeNotKeptException.DescribeListing(type)}, and pass its Options to the state machine, "
-                    + "as in JsonStateMachine<...>(MyContext.Default.Options)");
+                    + "as in RaftStateMachine<...>(MyContext.Default.Options)");
                 return;
             }
 

@@ -32,10 +32,6 @@ internal static class StateJson
         return copy;
     }
 
-    /// <summary>Reads a whole document.</summary>
-    public static T Read<T>(ReadOnlySpan<byte> json, JsonTypeInfo<T> contract) =>
-        contract.Converter is CaseConverter<T> cases ? cases.ReadDocument(json, contract) : JsonSerializer.Deserialize(json, contract)!;
-
     public static string ConvertName(this JsonSerializerOptions options, string name) =>
         options.PropertyNamingPolicy?.ConvertName(name) ?? name;
 

@@ -4,7 +4,6 @@ using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -25,17 +24,21 @@ internal static class StateMachineOptions
         static IEnumerable<Type> WithArguments(Type type) => [type, .. type.GenericTypeArguments.SelectMany(WithArguments)];
     }
 
-    /// <summary>Returns read-only options with converters for the errors that the class lists, and with further ones.</summary>
-    /// <param name="getConverters">Gets the class. Its result is cached for read-only options, so it must depend on nothing else.</param>
-    public static JsonSerializerOptions Complete(JsonSerializerOptions? options, Type machine, Func<Type, JsonConverter[]> getConverters)
+    /// <summary>Returns the commands, and read-only options with converters for them and for the errors that the class lists.</summary>
+    /// <param name="commandTypes">Null to search for them. The result then depends only on the class and on read-only options.</param>
+    public static (CommandTable<TState> Commands, JsonSerializerOptions Options) Complete<TState>(
+        JsonSerializerOptions? options, Type machine, IEnumerable<Type>? commandTypes)
     {
         var given = StateJson.Freeze(options);
-        return Copies.GetOrCreateValue(given).GetOrAdd(machine, _ =>
+        var completed = commandTypes is not null ? AddConverters(commandTypes) : Copies.GetOrCreateValue(given).GetOrAdd(
+            machine, _ => AddConverters(FindAssemblies(machine, typeof(TState)).SelectMany(DeclaredPart.GetTypes)));
+        return (completed.Converters.OfType<CommandConverter<TState>>().Last().Table, completed);
+
+        JsonSerializerOptions AddConverters(IEnumerable<Type> types)
         {
-            var copy = new JsonSerializerOptions(given);
-            foreach (var converter in getConverters(machine)) copy.Converters.Add(converter);
+            var copy = new JsonSerializerOptions(given) { Converters = { new CommandConverter<TState>(new(machine, types)) } };
             if (ErrorConverter.FindListed(machine) is [_, ..] errors) copy.Converters.Add(new ErrorConverter(errors));
-            return copy.Converters.Count == given.Converters.Count ? given : StateJson.Freeze(copy);
-        });
+            return StateJson.Freeze(copy);
+        }
     }
 }

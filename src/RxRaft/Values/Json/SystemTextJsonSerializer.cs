@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Generic;
-using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -13,7 +12,7 @@ namespace RxRaft;
 /// and <c>HashMap</c>. So that all machines read the same value, the sorted collections of .NET get <see cref="StringComparer.Ordinal"/>
 /// for strings, and a local <see cref="DateTime"/> becomes one in UTC. Converters in the options take precedence. Thread-safe.
 /// </remarks>
-public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
+public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IAnswerSerializer<T>
 {
     /// <summary>Whether any value is compared with its copy. Null until the first one is written.</summary>
     private bool? readsBack;
@@ -24,13 +23,9 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 
     private SystemTextJsonSerializer(JsonSerializerOptions? options, bool isForState)
     {
-        GivenOptions = StateJson.Freeze(options);
-        Options = StateJson.Extend(GivenOptions, isForState);
+        Options = StateJson.Extend(StateJson.Freeze(options), isForState);
         if (isForState) readsBack = false;      // the node reads each snapshot back
     }
-
-    /// <summary>Those of the application, read-only.</summary>
-    internal JsonSerializerOptions GivenOptions { get; }
 
     internal JsonSerializerOptions Options { get; }
 
@@ -43,21 +38,20 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 
     private JsonTypeInfo<T> ReadContract => field ??= ReadOptions.GetContract<T>();
 
+    private JsonTypeInfo<T> AnswerContract => field ??= AnswerReader.GetTolerantOptions(Options).GetContract<T>();
+
     private JsonSerializerOptions ReadOptions => GetInitialStates is null
         ? MissingMembers.Reject(OptionsWithoutRequirements)
         : MissingMembers.Reject(OptionsWithoutRequirements, GetInitialStates());
 
-    /// <summary>Creates a serializer for states, as <see cref="JsonStateMachine{TState, TCommand, TResult}"/> uses it.</summary>
-    /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
+    /// <summary>Creates a serializer for states.</summary>
     /// <remarks>
     /// It also restores the class of a collection behind an interface, <see cref="StringComparer.OrdinalIgnoreCase"/>, JSON values, and
     /// texts with half a surrogate pair. Its JSON has labels and escapes for that, which other readers do not understand.
     /// With a <c>ReferenceHandler</c> it writes no labels.
     /// </remarks>
-    [SuppressMessage("Design", "CA1000", Justification = "It is a second constructor, with a name")]
-    public static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options = null) => new(options, isForState: true);
-
-    internal static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options, Func<IEnumerable<T>> getInitialStates) =>
+    internal static SystemTextJsonSerializer<T> ForState(
+        JsonSerializerOptions? options = null, Func<IEnumerable<T>>? getInitialStates = null) =>
         new(options, isForState: true) { GetInitialStates = getInitialStates };
 
     /// <inheritdoc/>
@@ -76,23 +70,21 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// member that is always written, is not nullable, and has no default value in the constructor.
     /// </exception>
     public T Deserialize(ReadOnlyMemory<byte> bytes) =>
-        Read(bytes, static (data, contract) => StateJson.Read(data.Span, contract));
+        Read(bytes, static (data, contract) => JsonSerializer.Deserialize(data.Span, contract)!);
 
     /// <inheritdoc/>
     /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
     public T DeserializeSequence(ReadOnlySequence<byte> bytes) => Read(bytes, SinglePassJson.ReadDocument);
 
-    /// <remarks>One doubtful type of command must not slow down the others.</remarks>
-    private bool NeedsComparison(T value) =>
-        (readsBack ??= !JsonContractCheck.RestoresAllMembers(typeof(T), Options)) && value is not null
-        && !(Contract.Converter is CaseConverter<T> cases && JsonContractCheck.RestoresAllMembers(cases.GetContentType(value), Options));
+    T IAnswerSerializer<T>.ReadAnswer(ReadOnlyMemory<byte> bytes) => JsonSerializer.Deserialize(bytes.Span, AnswerContract)!;
+
+    private bool NeedsComparison(T value) => (readsBack ??= !JsonContractCheck.RestoresAllMembers(typeof(T), Options)) && value is not null;
 
     private void Write(T value, IBufferWriter<byte> writer)
     {
         // Not disposed: Dispose flushes even after an exception, which may have come from the destination.
         var json = new Utf8JsonWriter(writer);
-        if (value is not null && Contract.Converter is CaseConverter<T> cases) cases.Write(json, value, Options);
-        else JsonSerializer.Serialize(json, value, Contract);
+        JsonSerializer.Serialize(json, value, Contract);
         json.Flush();
     }
 

@@ -54,7 +54,7 @@ public abstract class JobScenario : IDisposable
         foreach (var name in names) Add(name, raft => raft.AddJob<Report>("report", "0 3 * * *", configure: Configure));
     }
 
-    protected void Add(string name, Action<RaftClusterBuilder> register)
+    protected void Add(string name, Action<RaftBuilder> register)
     {
         Clients[name] = Cluster.AddClient(name, services =>
             register(services.AddScoped(own => new Report(this, name, own.GetRequiredService<TimeProvider>())).AddRaftClient(_ => { })));
@@ -75,9 +75,9 @@ public abstract class JobScenario : IDisposable
 
     protected sealed class Report(JobScenario test, string process, TimeProvider time) : IScheduledJob
     {
-        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken)
+        public Task ExecuteAsync(JobContext context, CancellationToken cancellationToken)
         {
-            test.Starts.Add((process, run));
+            test.Starts.Add((process, context));
             return test.Work(process, time, cancellationToken);
         }
     }

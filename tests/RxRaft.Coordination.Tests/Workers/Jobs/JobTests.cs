@@ -128,13 +128,15 @@ public sealed class JobTests : JobScenario
         Assert.Throws<ArgumentException>("configure", () => raft.AddJob<Report>("b", "@daily", configure: job => job.MaxAttempts = 0));
     }
 
-    [Fact]
-    public void Injected_context_is_the_argument_of_the_job()
+    [Theory]
+    [InlineData(typeof(WorkContext))]
+    [InlineData(typeof(JobContext))]
+    public void Injected_context_is_the_argument_of_the_job(Type context)
     {
-        WorkContext? injected = null;
+        object? injected = null;
         Add("a", raft => raft.AddJob<Report>("report", "0 3 * * *").Services.AddScoped(own =>
         {
-            injected = own.GetRequiredService<WorkContext>();
+            injected = own.GetRequiredService(context);
             return new Report(this, "a", own.GetRequiredService<TimeProvider>());
         }));
 
@@ -158,12 +160,12 @@ public sealed class JobTests : JobScenario
     {
         AddReplicas("a");
         Add("stranger", raft => raft.AddWorkers());
-        var table = Cluster[Fleet.Leader].GetPart(WorkersPart.Instance).LatestState.State;
+        var table = Cluster[Fleet.Leader].Machines.Get<WorkerTable>().LatestState.State;
         var (id, member) = table.Groups["job:report"].Members.Single();
         var (key, lease) = (new MemberKey("job:report", id), table.GetLease(member));
         var owner = new JobOwner(key, lease.Holder, table.Groups[key.Group].Records[0].Assignment!.Token);
         var renew = new LeaseCommand.Renew(lease, KnownToken: 0, Released: default, SeenToken: 0);
-        WorkerCommand[] commands =
+        ICommand<WorkerTable>[] commands =
         [
             new WorkerCommand.Report(lease, Sequence: 99, Node: 0, default, default), new WorkerCommand.Drain(0),
             new WorkerCommand.ForLeases(new LeaseCommand.Open(lease with { Number = 9 }, TimeSpan.FromSeconds(1), "", 0)),
@@ -177,13 +179,13 @@ public sealed class JobTests : JobScenario
 
         foreach (var command in commands)
             Assert.Equal(RejectionCause.NotAllowed, Assert.Throws<RaftRequestException>(() => Propose(command)).Cause);
-        Assert.Contains("its own leases", $"{Call(one => one.TryRenewAsync(RenewalFormat.WriteRequest(renew), default))}");
+        var renewal = Call(client =>
+            RemoteStateChannel<WorkerTable>.Find(client)!.TryRenewAsync(RenewalFormat.WriteRequest(renew), default));
+        Assert.Contains("its own leases", $"{renewal}");
 
-        WorkerResult Propose(WorkerCommand command) => Call(client => client.ProposeAsync(command));
+        object? Propose(ICommand<WorkerTable> command) => Call(client => client.ProposeAsync(command));
 
-        T Call<T>(Func<RaftClient<WorkerTable, WorkerCommand, WorkerResult>, Task<T>> request) =>
-            Cluster.Await(Cluster.Invoke(Clients["stranger"], services =>
-                request((RaftClient<WorkerTable, WorkerCommand, WorkerResult>)
-                    services.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>())));
+        T Call<T>(Func<IRaftClient<WorkerTable>, Task<T>> request) => Cluster.Await(
+            Cluster.Invoke(Clients["stranger"], services => request(services.GetRequiredService<IRaftClient<WorkerTable>>())));
     }
 }

@@ -55,12 +55,12 @@ public sealed class DrainTests
     public void Injected_client_lasts_until_a_service_that_starts_once_is_handed_over()
     {
         var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1)
-            .WithServices((_, services) => services.AddRaft(_ => { }, new Counter()).ServeClients().AddWorkers());
+            .WithServices((_, services) => services.AddRaft(_ => { }).AddStateMachine(new Counter()).ServeClients().AddWorkers());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         var owner = cluster.AddClient("a", Register);
         cluster.RunFor(TimeSpan.FromSeconds(8));
         cluster.AddClient("b", Register);
-        cluster.Invoke(owner, own => own.GetRequiredService<IRaftClient<int, int, int>>());
+        cluster.Invoke(owner, own => own.GetPlainClient<int, int, int>());
 
         cluster.Stop(owner);
         cluster.RunFor(TimeSpan.FromSeconds(22));
@@ -68,7 +68,8 @@ public sealed class DrainTests
         Assert.Equal(["start", "drained", "start"], events);
 
         void Register(IServiceCollection services) =>
-            services.AddSingleton(events).AddRaftClient(_ => { }, new Counter()).AddSingletonService<Consumer>(OnLeaseLost.Exit);
+            services.AddSingleton(events).AddRaftClient(_ => { }).AddStateMachine(new Counter())
+                .AddSingletonService<Consumer>(OnLeaseLost.Exit);
     }
 
     private SimulatedCluster StartVoters(Action<NodeId, RaftBuilder> register)

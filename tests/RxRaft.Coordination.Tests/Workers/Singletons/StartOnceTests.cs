@@ -182,7 +182,7 @@ public sealed class StartOnceTests : IDisposable
     [Fact]
     public void New_leader_or_replica_changes_nothing()
     {
-        void Register(RaftClusterBuilder raft) =>
+        void Register(RaftBuilder raft) =>
             raft.AddSingletonService<First>(OnLeaseLost.Exit, "x").AddSingletonService<First>(OnLeaseLost.Exit, "y");
         var active = Add("a", Register);
 
@@ -326,8 +326,10 @@ public sealed class StartOnceTests : IDisposable
             services.AddRaftClient(configuration.GetSection("Raft")).AddSingletonService<First>(OnLeaseLost.Exit);
             services.AddRaftClient(configuration.GetSection("Raft"))
                 .AddSingletonService<Second>(OnLeaseLost.Exit).AddSingletonService<First>(OnLeaseLost.Exit);
-            Assert.Throws<InvalidOperationException>(() => services.AddRaftClient(configuration.GetSection("Other")));
         });
+        var other = new ServiceCollection().AddRaftClient(configuration.GetSection("Raft")).AddWorkers().Services
+            .AddRaftClient(configuration.GetSection("Other"));
+        Assert.Throws<InvalidOperationException>(() => other.AddSingletonService<First>(OnLeaseLost.Exit));
         fleet.Advance(2);
 
         Assert.Equal(["a create First", "a create Second", "a start First", "a start Second"], events);
@@ -368,11 +370,11 @@ public sealed class StartOnceTests : IDisposable
         Assert.True(ProgramLabel.Lacks(label, SingletonRegistration.FormatClass(typeof(Tuple<int, Second>))));
     }
 
-    private static void AddChecked(RaftClusterBuilder raft) => raft
+    private static void AddChecked(RaftBuilder raft) => raft
         .AddSingletonService<Second>(OnLeaseLost.Exit, configure: work => work.HealthCheck = "self")
         .AddSingletonService<First>(OnLeaseLost.Exit, configure: work => work.HealthCheck = "database");
 
-    private SimulatedClient Add(string name, Action<RaftClusterBuilder>? register = null)
+    private SimulatedClient Add(string name, Action<RaftBuilder>? register = null)
     {
         register ??= raft => raft.AddSingletonService<First>(OnLeaseLost.Exit);
         var client = Cluster.AddClient(name, services =>

@@ -6,7 +6,7 @@ public sealed class StateQuotaTests
     [Theory]
     [InlineData(989, false)]
     [InlineData(990, true)]
-    public void Command_is_refused_when_all_parts_together_have_reached_the_limit(long mainBytes, bool isRefused) =>
+    public void Command_is_refused_when_all_state_machines_together_have_reached_the_limit(long mainBytes, bool isRefused) =>
         Assert.Equal(isRefused, SpaceShortage.FindRefusal(CreateLeader(mainBytes), isEssential: false) is not null);
 
     [Fact]
@@ -14,7 +14,8 @@ public sealed class StateQuotaTests
 
     private static NodeState CreateLeader(long mainBytes)
     {
-        var sizes = new StateSizes(Seq(new PartSize(PartLevel.Main, mainBytes), new PartSize("locks", 10)), Limit: 1_000);
+        var sizes = new StateSizes(
+            Seq(new StateMachineSize(StateMachineLevel.Main, mainBytes), new StateMachineSize("locks", 10)), Limit: 1_000);
         return StateQuota.OnMeasured(Given.EstablishedLeader(), sizes).State;
     }
 }

@@ -53,7 +53,7 @@ public sealed class UpgradesTests
 
     [Fact]
     public void Member_that_is_rolled_back_during_the_final_dry_run_keeps_the_level_down() =>
-        Assert.Equal(1, GetLevel(InFinalDryRun.WithMember(S3, info => info with { Parts = [MainUpTo(1)] }).TryUpgrade().State));
+        Assert.Equal(1, GetLevel(InFinalDryRun.WithMember(S3, info => info with { StateMachines = [MainUpTo(1)] }).TryUpgrade().State));
 
     [Fact]
     public void Level_rises_although_commands_keep_arriving()

@@ -20,7 +20,7 @@ public sealed class ExceptionSafeLoggerTests
         await using var hosts = HostCluster.Create(1, (builder, raft) =>
         {
             builder.Services.AddSingleton(service);
-            builder.Services.AddRaft(raft, ListStateMachine.Instance).AddLeaderService<FailsOnce>();
+            builder.Services.AddRaft(raft).AddStateMachine(ListStateMachine.Instance).AddLeaderService<FailsOnce>();
             builder.Logging.AddProvider(provider);
         }, $"DataDirectory={dataDirectory}");
 
@@ -39,7 +39,7 @@ public sealed class ExceptionSafeLoggerTests
         using var restore = Disposable.Create(() => Environment.ExitCode = 0);
         await using var hosts = await HostCluster.StartNew(1, (builder, raft) =>
         {
-            builder.Services.AddRaft(raft, ListStateMachine.Instance);
+            builder.Services.AddRaft(raft).AddStateMachine(ListStateMachine.Instance);
             builder.Logging.AddProvider(new ThrowingLoggerProvider());
         });
 

@@ -14,7 +14,7 @@ public sealed class LogQueueTests
         var hasGivenUp = false;
         await using var hosts = HostCluster.Create(1, (builder, raft) =>
         {
-            builder.Services.AddRaft(raft, ListStateMachine.Instance);
+            builder.Services.AddRaft(raft).AddStateMachine(ListStateMachine.Instance);
             builder.Services.Configure<FakeLogCollectorOptions>(options => options.OutputSink = line =>
             {
                 if (line.Contains("ElectionWon", StringComparison.Ordinal)) hasGivenUp = !outputIsRead.Wait(MaxWait);

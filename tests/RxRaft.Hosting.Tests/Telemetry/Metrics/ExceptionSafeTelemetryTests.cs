@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Threading;
 using System.Threading.Tasks;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace RxRaft.Hosting;
 
@@ -15,7 +14,7 @@ public sealed class ExceptionSafeTelemetryTests
     [Fact]
     public async Task Exceptions_of_a_metrics_listener_are_ignored()
     {
-        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = HostCluster.Create(1, ListNodes.Register);
         var meterFactory = hosts.GetService<IMeterFactory>();
         using var listener = new MeterListener
         {
@@ -44,7 +43,7 @@ public sealed class ExceptionSafeTelemetryTests
             ExceptionRecorder = (Activity _, Exception _, ref TagList _) => Throw(),
         };
         ActivitySource.AddActivityListener(listener);
-        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = await HostCluster.StartNew(1, ListNodes.Register);
         var node = hosts.GetListNode();
 
         using (new Activity("throw at start").Start()) Assert.Equal(1, await node.ProposeAsync("a").WaitAsync(MaxWait));

@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Linq;
 using System.Threading.Tasks;
-using Microsoft.Extensions.DependencyInjection;
 using static RxRaft.Hosting.TestMetrics;
 
 namespace RxRaft.Hosting;
@@ -58,7 +57,7 @@ public sealed class NodeGaugesTests : IDisposable
     [Fact]
     public async Task Gauges_of_a_cluster_show_its_leader_members_and_indexes()
     {
-        await using var hosts = await HostCluster.StartNew(3, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = await HostCluster.StartNew(3, ListNodes.Register);
         var leader = await hosts.WaitForLeader();
         await hosts.GetListNode(leader).ProposeAsync("a").WaitAsync(MaxWait);
         await hosts.WaitForApplied(leader, 3);

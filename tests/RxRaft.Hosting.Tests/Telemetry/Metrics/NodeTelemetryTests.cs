@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Linq;
 using System.Threading.Tasks;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace RxRaft.Hosting;
 
@@ -20,7 +19,7 @@ public sealed class NodeTelemetryTests
             ActivityStopped = activities.Enqueue,
         };
         ActivitySource.AddActivityListener(listener);
-        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = await HostCluster.StartNew(1, ListNodes.Register);
         var node = hosts.GetListNode();
 
         using var caller = new Activity("a request").Start();
@@ -40,7 +39,7 @@ public sealed class NodeTelemetryTests
     [Fact]
     public async Task Proposals_are_not_measured_without_a_listener()
     {
-        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = await HostCluster.StartNew(1, ListNodes.Register);
 
         Assert.False(hosts.GetService<RaftHost>().Running!.Telemetry.MeasuresProposals);
     }

@@ -14,7 +14,7 @@ public sealed class RaftMetricsTests
     [Fact]
     public async Task Proposals_are_counted_and_timed_by_outcome()
     {
-        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = await HostCluster.StartNew(1, ListNodes.Register);
         var node      = hosts.GetListNode();
         var counts    = Collect<long>(hosts, "rxraft.proposals");
         var durations = Collect<double>(hosts, "rxraft.proposal.duration");
@@ -123,7 +123,7 @@ public sealed class RaftMetricsTests
     [Fact]
     public async Task Election_before_the_start_of_the_listener_is_counted()
     {
-        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = HostCluster.Create(1, ListNodes.Register);
         await hosts.StartFirstAndPropose();
 
         Assert.NotEmpty(GetEvents(Collect<long>(hosts, "rxraft.election.wins")));

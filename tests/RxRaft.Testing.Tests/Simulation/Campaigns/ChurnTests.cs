@@ -70,7 +70,7 @@ public abstract class ChurnCampaign
             });
             var faultInjector = new FaultInjector(store.Cluster, random, kinds);
             store.StartAndAwaitLeader();
-            var workload = new Workload<StringMap, KeyValueCommand, Option<string>>(store, WorkloadDefinitions.KeyValue, random)
+            var workload = new WorkloadClients<StringMap>(store, Workloads.KeyValue, random)
                 .StartClients(4);
 
             faultInjector.Inject(stepCount: 12);
@@ -81,7 +81,7 @@ public abstract class ChurnCampaign
             store.WaitUntilCaughtUp();
             var result = workload.CheckLinearizability();
             Assert.True(
-                result is LinearizabilityResult<KeyValueCommand, Option<string>>.Linearizable, $"seed {store.Cluster.Seed}: {result}");
+                result is LinearizabilityResult<ICommand<StringMap>, object?>.Linearizable, $"seed {store.Cluster.Seed}: {result}");
             answers += workload.AnswerCount;
         }, configure);
 

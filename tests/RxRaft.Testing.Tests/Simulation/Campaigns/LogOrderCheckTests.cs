@@ -7,10 +7,12 @@ public sealed class LogOrderCheckTests
 {
     private const int Read = 0, Reset = -1;
 
-    private static readonly WorkloadDefinition<Sum, int, int> Workload = new(new ExpiringSum(), (random, _, _) => random.NextInt(3))
+    private static readonly ExpiringSum Machine = new();
+
+    private static readonly Workload<Sum> Workload = Machine.CreateWorkload((random, _) => random.NextInt(3)) with
     {
-        QueryFor = command => command == Read ? Some<Func<Sum, int>>(sum => sum.Value) : None,
-        FinalCommands = [Read],
+        QueryFor = command => command is Plain<int>(Read) ? sum => sum.Value : null,
+        FinalCommands = [Wrap(Read)],
     };
 
     [Fact]
@@ -37,13 +39,13 @@ public sealed class LogOrderCheckTests
 
     [Fact]
     public void Model_of_the_test_gets_the_commands_of_timers() =>
-        Assert.Null(new WorkloadSwarm<Sum, int, int>(Workload with { Model = new ExpiringSum() }).Run(1).Failure);
+        Assert.Null(new WorkloadSwarm<Sum>(Workload with { Model = new ExpiringSum() }).Run(1).Failure);
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
     public void Swarm_with_timers_finds_stale_reads_only_where_they_are_served()
     {
-        var correct = new WorkloadSwarm<Sum, int, int>(Workload);
+        var correct = new WorkloadSwarm<Sum>(Workload);
         var defective = correct with { AlgorithmFactory = () => Defects.ServeStaleReads };
 
         var seed = (ulong)Enumerable.Range(1, 20).First(number =>
@@ -56,23 +58,27 @@ public sealed class LogOrderCheckTests
     /// <param name="calls">Of one client, one after another.</param>
     private static bool IsLinearizable(int[] log, params (int Command, int Result)[] calls)
     {
-        var applied = new AppliedCommandCheck<Sum, int, int>(Workload.StateMachine);
-        applied.AddTimer(Reset);
+        var applied = new AppliedCommandCheck<Sum>(Workload.StateMachine);
+        applied.AddTimer(Wrap(Reset));
         var state = applied.InitialState;
-        foreach (var (index, command) in log.Index()) state = applied.Apply(state, command, new(1, default, new((ulong)index + 1))).State;
+        foreach (var (index, command) in log.Index())
+            state = applied.Apply(state, Wrap(command), new(1, default, new((ulong)index + 1))).State;
 
         var history = calls.Aggregate(
-            History<int, int>.Empty, (earlier, call) => earlier.AddInvocation(1, call.Command, default).AddReturn(1, call.Result, default));
-        return applied.CheckLinearizability(history, Workload) is LinearizabilityResult<int, int>.Linearizable;
+            History<ICommand<Sum>, object?>.Empty,
+            (earlier, call) => earlier.AddInvocation(1, Wrap(call.Command), default).AddReturn(1, call.Result, default));
+        return applied.CheckLinearizability(history, Workload) is LinearizabilityResult<ICommand<Sum>, object?>.Linearizable;
     }
+
+    private static ICommand<Sum> Wrap(int command) => Machine.Wrap(command);
 
     private sealed record Sum(int Value, TimeSpan? Until);
 
-    private sealed class ExpiringSum : JsonStateMachine<Sum, int, int>, ISequentialModel<Sum, int, int>
+    private sealed class ExpiringSum : PlainStateMachine<Sum, int, int>, IWorkloadModel<Sum>
     {
         public override Sum InitialState => new(0, null);
 
-        public override Option<Timer<int>> GetNextTimer(Sum sum) => sum.Until is { } until ? At(until, Reset) : None;
+        public override RaftTimer<Sum>? GetNextTimer(Sum sum) => sum.Until is { } until ? At(until, Reset) : null;
 
         public override (Sum State, int Result) Apply(Sum sum, int command, ApplyContext context) => command switch
         {
@@ -81,6 +87,6 @@ public sealed class LogOrderCheckTests
             _ => (new(sum.Value + command, sum.Until ?? context.ElapsedTime + TimeSpan.FromSeconds(0.2)), sum.Value + command),
         };
 
-        public (Sum State, int Result) Apply(Sum state, int command) => Apply(state, command, default);
+        public (Sum State, object? Result) Apply(Sum state, ICommand<Sum> command) => Apply(state, ((Plain<int>)command).Value, default);
     }
 }

@@ -25,7 +25,7 @@ public sealed class StartTrafficTests
 
     private static void AssertFewRpcs(ProtocolOptions settings, Action<SimulatedCluster> run) => Assert.All(Seeds, seed =>
     {
-        var options = SimulatedClusterOptions.Create(3, (ulong)seed).WithStateMachine(TextStateMachine.Instance);
+        var options = SimulatedClusterOptions.Create(3, (ulong)seed).WithStateMachine(Texts.Instance);
         using var cluster = new SimulatedCluster(
             options with { Origin = ClusterOrigin.Blank, Protocol = settings }, new HistoricalScheduler());
         var sent = new List<string>();

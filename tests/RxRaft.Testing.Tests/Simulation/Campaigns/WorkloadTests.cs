@@ -7,16 +7,16 @@ public sealed class WorkloadTests
     [Fact]
     public void Workload_detects_a_command_that_was_rejected_and_applied()
     {
-        using var store = new StateMachineCluster<StringMap, KeyValueCommand, Option<string>>(
+        using var store = new StateMachineCluster<StringMap>(
             SimulatedClusterOptions.Create(3, 1) with { Step = RejectAppendedCommands },
             KeyValueStateMachine.Instance, new HistoricalScheduler());
         store.Cluster.Start();
-        var workload = new Workload<StringMap, KeyValueCommand, Option<string>>(
-            store, WorkloadDefinitions.KeyValue, new SeededRandom(1)).StartClients(2);
+        var workload = new WorkloadClients<StringMap>(
+            store, Workloads.KeyValue, new SeededRandom(1)).StartClients(2);
         store.Cluster.RunFor(TimeSpan.FromSeconds(3));
         workload.StopClients();
 
-        Assert.IsType<LinearizabilityResult<KeyValueCommand, Option<string>>.NotLinearizable>(workload.CheckLinearizability());
+        Assert.IsType<LinearizabilityResult<ICommand<StringMap>, object?>.NotLinearizable>(workload.CheckLinearizability());
     }
 
     /// <summary>The leader appends every fifth command and reports that it was rejected.</summary>

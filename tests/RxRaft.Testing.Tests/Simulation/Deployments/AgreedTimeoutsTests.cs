@@ -39,7 +39,7 @@ public sealed class AgreedTimeoutsTests
         using var store = StartWithValue(nodes: 3);
         RollOut(store, Long, S1, S2, S3);
         RollOut(store, Short, S1, S2);
-        store.Cluster.Await(store[store.Leader].Operators.TryTransferLeadership(S1));
+        store.Cluster.Await(store.Cluster[store.Leader].Operators.TryTransferLeadership(S1));
         store.RunForMilliseconds(50);
 
         store.Redeploy(S3, timeouts: Short);
@@ -54,7 +54,7 @@ public sealed class AgreedTimeoutsTests
         using var store = StartWithValue(nodes: 3);
         RollOut(store, Long, S1, S2, S3);
         RollOut(store, Short, S1);
-        store.Cluster.Await(store[store.Leader].Operators.TryTransferLeadership(S1));
+        store.Cluster.Await(store.Cluster[store.Leader].Operators.TryTransferLeadership(S1));
         store.RunForMilliseconds(50);
         store.Cluster.Network.IsolateNode(S1);
 
@@ -141,7 +141,7 @@ public sealed class AgreedTimeoutsTests
     {
         using var store = StartWithValue(nodes: 3, seed: seed, step: step);
         RollOut(store, Long, S1);
-        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].Operators.TryTransferLeadership(S1)));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store.Cluster[store.Leader].Operators.TryTransferLeadership(S1)));
         store.RunForMilliseconds(50);
 
         store.Cluster.Network.IsolateNode(S1);

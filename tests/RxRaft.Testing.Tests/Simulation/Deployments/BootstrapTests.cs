@@ -81,7 +81,7 @@ public sealed class BootstrapTests
     {
         using var store = CreateBlank(S1, S2);
 
-        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[S1].Operators.TryBootstrap()));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store.Cluster[S1].Operators.TryBootstrap()));
         store.Cluster.Await(store.Put(S2, "key", "value"));
         Assert.Equal(ClusterConfiguration.Of(1, 2), store.Configuration);
 
@@ -95,7 +95,7 @@ public sealed class BootstrapTests
     {
         using var store = WipeTwoWhileThirdIsDown();
 
-        var request = store[S1].Operators.TryBootstrap();
+        var request = store.Cluster[S1].Operators.TryBootstrap();
         store.RunForMilliseconds(1_500);
         store.Redeploy(S3);
 
@@ -107,7 +107,7 @@ public sealed class BootstrapTests
     {
         using var store = CreateBlank(S2);
 
-        AssertRejected("no answer from S1 S3", store.Cluster.Await(store[S2].Operators.TryBootstrap()));
+        AssertRejected("no answer from S1 S3", store.Cluster.Await(store.Cluster[S2].Operators.TryBootstrap()));
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class BootstrapTests
     {
         using var store = CreateBlank(S2, S3);
 
-        var (first, second) = (store[S2].Operators.TryBootstrap(), store[S3].Operators.TryBootstrap());
+        var (first, second) = (store.Cluster[S2].Operators.TryBootstrap(), store.Cluster[S3].Operators.TryBootstrap());
 
         Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(first));
         AssertRejected("send this request to S2", store.Cluster.Await(second));

@@ -46,7 +46,7 @@ public sealed class DiscoveryTests
     {
         using var store = StartWithValue(nodes: 3);
         var node = store.Follower;
-        store.Cluster.Await(store[store.Leader].Operators.TryRemoveMember(node));
+        store.Cluster.Await(store.Cluster[store.Leader].Operators.TryRemoveMember(node));
 
         store.Redeploy(node, StorageBackup.Blank);
         store.RunForMilliseconds(2_000);
@@ -60,7 +60,7 @@ public sealed class DiscoveryTests
     {
         using var store = StartWithValue(nodes: 3);
         var node = store.Follower;
-        store.Cluster.Await(store[store.Leader].Operators.TryChangeMembership(new MembershipChange.AddLearner(node)));
+        store.Cluster.Await(store.Cluster[store.Leader].Operators.TryChangeMembership(new MembershipChange.AddLearner(node)));
 
         store.Redeploy(node, StorageBackup.Blank);
         store.RunForMilliseconds(2_000);

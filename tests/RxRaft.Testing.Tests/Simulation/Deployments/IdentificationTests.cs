@@ -70,8 +70,8 @@ public sealed class IdentificationTests
         store.Redeploy(node, isRestored ? BackUpAndRestart(store, node) : StorageBackup.Blank);
         store.RunForMilliseconds(100);
 
-        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].Operators.TryRemoveMember(node)));
-        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].Operators.TryAddMember(node)));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store.Cluster[store.Leader].Operators.TryRemoveMember(node)));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store.Cluster[store.Leader].Operators.TryAddMember(node)));
         store.Cluster.PowerOff(store.Leader);
         store.RunForMilliseconds(2_000);
 
@@ -119,10 +119,10 @@ public sealed class IdentificationTests
         store.RunForMilliseconds(2_000);
         Assert.Empty(store.Cluster.NodesInLeaderRole);
 
-        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[S1].Operators.TryTrustStorage()));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store.Cluster[S1].Operators.TryTrustStorage()));
 
         Assert.Equal("value", store.ReadValue(S1));
-        Assert.IsType<RequestOutcome.Rejected>(store.Cluster.Await(store[S2].Operators.TryTrustStorage()));
+        Assert.IsType<RequestOutcome.Rejected>(store.Cluster.Await(store.Cluster[S2].Operators.TryTrustStorage()));
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class LibraryLevelTests
     public void Level_stays_while_an_old_node_is_a_member()
     {
         using var store = StartAndUpgrade(S1, S2);
-        store.Cluster.Await(store[store.Leader].Operators.TryTransferLeadership(S1));
+        store.Cluster.Await(store.Cluster[store.Leader].Operators.TryTransferLeadership(S1));
 
         store.Cluster.Await(store.Put(S3, "other", "value"));
         store.Cluster.RunFor(TimeSpan.FromMinutes(2));
@@ -37,7 +37,7 @@ public sealed class LibraryLevelTests
         using var store = StartAndUpgrade(S1, S2, S3);
         var reported = store.Collect<Reason.NodeRejected>();
 
-        Assert.IsType<RequestOutcome.Rejected>(store.Cluster.Await(store[store.Leader].Operators.TryAddMember(S4)));
+        Assert.IsType<RequestOutcome.Rejected>(store.Cluster.Await(store.Cluster[store.Leader].Operators.TryAddMember(S4)));
         Assert.Equal([new(S4, SenderRejectionCause.OldVersion)], reported);
     }
 
@@ -45,7 +45,7 @@ public sealed class LibraryLevelTests
     public void Level_is_not_raised_while_a_voter_runs_without_its_disk()
     {
         using var store = StartAndUpgrade(S1, S2);
-        store.Cluster.Await(store[store.Leader].Operators.TryTransferLeadership(S1));
+        store.Cluster.Await(store.Cluster[store.Leader].Operators.TryTransferLeadership(S1));
         store.RunForMilliseconds(100);
         store.Cluster.Upgrade(S3);
 

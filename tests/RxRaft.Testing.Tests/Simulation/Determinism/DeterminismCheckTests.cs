@@ -157,9 +157,9 @@ public sealed class DeterminismCheckTests
     [InlineData(false, SimulationFailure.Linearizability)]
     public void Swarm_test_checks_determinism_unless_it_is_turned_off(bool isOn, string property)
     {
-        var workload = new WorkloadDefinition<int, string, Guid>(new Machine<int, Guid>(0, (_, _) => (0, Guid.NewGuid())), (_, _, _) => "");
+        var workload = new Machine<int, Guid>(0, (_, _) => (0, Guid.NewGuid())).CreateWorkload((_, _) => "");
 
-        var result = new WorkloadSwarm<int, string, Guid>(isOn ? workload : workload with { CheckDeterminism = false }).Run(1);
+        var result = new WorkloadSwarm<int>(isOn ? workload : workload with { CheckDeterminism = false }).Run(1);
 
         Assert.Equal(property, result.Failure!.Property);
     }
@@ -180,7 +180,7 @@ public sealed class DeterminismCheckTests
         {
             foreach (var command in "abcd")
             {
-                var result = cluster.GetNode<TState, string, TResult>(cluster.Leader!.Value).ProposeAsync($"{command}");
+                var result = cluster.GetPlainNode<TState, string, TResult>(cluster.Leader!.Value).ProposeAsync($"{command}");
                 cluster.RunFor(TimeSpan.FromSeconds(0.2));
                 Assert.True(result.IsCompletedSuccessfully);
             }
@@ -198,7 +198,7 @@ public sealed class DeterminismCheckTests
     private sealed record Waiters(HashMap<string, int> All, string First);
 
     private sealed class Machine<TState, TResult>(TState initial, Func<TState, string, (TState, TResult)> apply)
-        : JsonStateMachine<TState, string, TResult>
+        : PlainStateMachine<TState, string, TResult>
     {
         public Func<TState, TState>? Upgrade { get; init; }
 

@@ -16,7 +16,7 @@ public sealed class DamagedSnapshotTests : IDisposable
     /// <summary>The cluster is idle, and each node has nothing but its snapshot: the most difficult case.</summary>
     public DamagedSnapshotTests()
     {
-        var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(TextStateMachine.Instance) with
+        var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(Texts.Instance) with
         {
             NewMembers = [S4],
             Protocol = ProtocolOptions.Paper with { Snapshots = new() { TrailingEntries = 0 } },
@@ -113,7 +113,7 @@ public sealed class DamagedSnapshotTests : IDisposable
         Assert.False(cluster.GetStorage(follower).IsSnapshotDamaged);
     }
 
-    private RaftNode<string, string, string?> GetNode(NodeId node) => cluster.GetNode<string, string, string?>(node);
+    private PlainNode<string, string, string?> GetNode(NodeId node) => cluster.GetPlainNode<string, string, string?>(node);
 
     private void RunForASecond() => cluster.RunFor(TimeSpan.FromSeconds(1));
 

@@ -110,7 +110,7 @@ public sealed class FullLogTests : IDisposable
     {
         for (var i = 0; i < count; i++)
         {
-            var command = cluster.GetNode<int, int, int>(node).ProposeAsync(1);
+            var command = cluster.GetPlainNode<int, int, int>(node).ProposeAsync(1);
             Assert.True(cluster.TryRunUntil(_ => command.IsCompleted, maxTime), $"command {i}");
             Assert.All(cluster.RunningNodes.Select(id => cluster.GetState(id).Log),
                 log => Assert.InRange(log.Size - log.GetSizeUpTo(log.Base.Index), 0, 1.3 * Limit));
@@ -121,21 +121,21 @@ public sealed class FullLogTests : IDisposable
     }
 
     /// <summary>Counts its commands. Each value takes 64 bytes.</summary>
-    private sealed class Counter : IStateMachine<int, int, int>
+    private sealed class Counter : PlainStateMachine<int, int, int>
     {
         public bool CannotSave { get; set; }
 
         public bool CannotRead { get; set; }
 
-        public int InitialState => 0;
+        public override int InitialState => 0;
 
-        public ISerializer<int> StateSerializer => new Serializer(this, isForState: true);
+        public override ISerializer<int> StateFormat => new Serializer(this, isForState: true);
 
-        public ISerializer<int> CommandSerializer => new Serializer(this, isForState: false);
+        public override ISerializer<int> CommandFormat => new Serializer(this, isForState: false);
 
-        public ISerializer<int> ResultSerializer => CommandSerializer;
+        public override ISerializer<int> ResultFormat => CommandFormat;
 
-        public (int State, int Result) Apply(int state, int command, ApplyContext context) => (state + command, state);
+        public override (int State, int Result) Apply(int state, int command, ApplyContext context) => (state + command, state);
 
         private sealed class Serializer(Counter program, bool isForState) : ISerializer<int>
         {

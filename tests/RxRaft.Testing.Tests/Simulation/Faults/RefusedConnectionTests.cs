@@ -100,7 +100,7 @@ public sealed class RefusedConnectionTests
         var old = RefuseAll(store);
         var target = toSeq(store.Cluster.Nodes).Filter(node => node != old && node != store.Leader).Head;
 
-        _ = store[store.Leader].Operators.TryTransferLeadership(target);
+        _ = store.Cluster[store.Leader].Operators.TryTransferLeadership(target);
         store.Cluster.RunFor(FromMilliseconds(20));
 
         Assert.Equal(target, store.Leader);
@@ -131,8 +131,12 @@ public sealed class RefusedConnectionTests
         {
             Protocol = new()
             {
-                MinElectionTimeout = FromSeconds(1), MaxElectionTimeout = FromSeconds(2), HeartbeatInterval = FromMilliseconds(200),
-                ClockDriftBound = 0.05, Seed = null, UseLeaseReads = leaseReads,
+                MinElectionTimeout = FromSeconds(1),
+                MaxElectionTimeout = FromSeconds(2),
+                HeartbeatInterval = FromMilliseconds(200),
+                ClockDriftBound = 0.05,
+                Seed = null,
+                UseLeaseReads = leaseReads,
             },
             Step = step ?? Raft.Step,
         });

@@ -233,7 +233,7 @@ public sealed class SlowDiskTests
 
     private static SimulatedCluster Create(ulong seed = 1, Func<SimulatedClusterOptions, SimulatedClusterOptions>? options = null)
     {
-        var defaults = SimulatedClusterOptions.Create(3, seed).WithStateMachine(TextStateMachine.Instance) with
+        var defaults = SimulatedClusterOptions.Create(3, seed).WithStateMachine(Texts.Instance) with
         {
             Protocol = ProtocolOptions.Default,
             CustomizeNode = node => node with { RequestTimeout = Seconds(30) },
@@ -275,8 +275,8 @@ public sealed class SlowDiskTests
 
     private static NodeId GetFollower(SimulatedCluster cluster) => cluster.RunningNodes.First(node => node != cluster.Leader);
 
-    private static RaftNode<string, string, string?> GetNode(SimulatedCluster cluster, NodeId node) =>
-        cluster.GetNode<string, string, string?>(node);
+    private static PlainNode<string, string, string?> GetNode(SimulatedCluster cluster, NodeId node) =>
+        cluster.GetPlainNode<string, string, string?>(node);
 
     private static string GetAlarm(SimulatedCluster cluster, NodeId node, AlarmKind kind) =>
         Assert.Single(cluster.GetState(node).Alarms.ToList(), alarm => alarm.Kind == kind).Message;

@@ -85,7 +85,7 @@ public sealed class StalledStateMachineTests : IDisposable
         var failing = Followers[0];
         Cluster.Redeploy(failing, () => Cluster.SetStateMachine(failing, new StateMachineWithLittleMemory()));
         store.RunForMilliseconds(2_000);
-        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[leader].Operators.TryTransferLeadership(failing)));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store.Cluster[leader].Operators.TryTransferLeadership(failing)));
 
         _ = store.Append(failing, "key", "value");
         store.RunForMilliseconds(750);
@@ -211,11 +211,9 @@ public sealed class StalledStateMachineTests : IDisposable
         },
     };
 
-    private sealed class StateMachineWithLittleMemory()
-        : StateMachineWrapper<StringMap, KeyValueCommand, Option<string>>(KeyValueStateMachine.Instance)
+    private sealed class StateMachineWithLittleMemory() : StateMachineWrapper<StringMap>(KeyValueStateMachine.Instance)
     {
-        public override (StringMap State, Option<string> Result) Apply(
-            StringMap state, KeyValueCommand command, ApplyContext context) =>
+        internal override (StringMap State, RaftResult Result) Apply(StringMap state, ICommand<StringMap> command, ApplyContext context) =>
             command is KeyValueCommand.Append ? throw new InsufficientMemoryException() : base.Apply(state, command, context);
     }
 

@@ -111,7 +111,7 @@ public sealed class SteadyTrafficTests
         using var cluster = StartStalled(new());
         var requests = new List<(TimeSpan Start, Task Task)>();
 
-        RunTraffic(cluster, seconds: 30, () => requests.Add((cluster.Now, cluster.GetNode<int, int, int>(S1).ProposeAsync(1))));
+        RunTraffic(cluster, seconds: 30, () => requests.Add((cluster.Now, cluster.GetPlainNode<int, int, int>(S1).ProposeAsync(1))));
 
         var oldest = requests.First(request => !request.Task.IsCompleted);
         Assert.InRange((cluster.Now - oldest.Start).TotalSeconds, 9.5, 10.75);
@@ -123,7 +123,7 @@ public sealed class SteadyTrafficTests
         using var cluster = Start(ShortLivedKeys with { Limits = new() { MaxIdempotencyKeys = 8 } });
         var requests = new List<Task>();
 
-        RunTraffic(cluster, seconds: 28, () => requests.Add(cluster.GetNode<int, int, int>(S1).ProposeAsync(1, $"{requests.Count}")));
+        RunTraffic(cluster, seconds: 28, () => requests.Add(cluster.GetPlainNode<int, int, int>(S1).ProposeAsync(1, $"{requests.Count}")));
 
         Assert.Equal(3 * 8, requests.Count(request => request.IsCompletedSuccessfully));
     }
@@ -134,7 +134,7 @@ public sealed class SteadyTrafficTests
         using var cluster = Start(ShortLivedKeys);
         var requests = new List<Task<int>>();
 
-        RunTraffic(cluster, seconds: 15, () => requests.Add(cluster.GetNode<int, int, int>(S1).ProposeAsync(1, "key")));
+        RunTraffic(cluster, seconds: 15, () => requests.Add(cluster.GetPlainNode<int, int, int>(S1).ProposeAsync(1, "key")));
 
         var results = requests.Where(request => request.IsCompleted).Select(request => request.Result).ToList();
         Assert.InRange(results.Count(result => result == results[0]) * Interval.TotalSeconds, 10, 11);
@@ -150,19 +150,19 @@ public sealed class SteadyTrafficTests
         options = options with { NewMembers = [S4], Protocol = options.Protocol with { Limits = new() { MaxPromotionLag = 1 } } };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(1));
-        var leader = cluster.GetNode<int, int, int>(cluster.Leader!.Value);
+        var leader = cluster.GetPlainNode<int, int, int>(cluster.Leader!.Value);
 
         if (joinsByItself) cluster.Redeploy(S4, () => cluster.SetListedMembers(S4, ClusterConfiguration.Of(1, 2, 3, 4)));
-        else _ = leader.Operators.TryAddMember(S4);
+        else _ = leader.Node.Operators.TryAddMember(S4);
         cluster.SlowDownStorage(S4, TimeSpan.FromMilliseconds(writeMilliseconds));
-        for (var i = 0; i < 1_000 && !leader.State.Configuration.IsVoter(S4); i++)
+        for (var i = 0; i < 1_000 && !leader.Node.State.Configuration.IsVoter(S4); i++)
         {
             _ = leader.ProposeAsync(1);
             cluster.RunFor(TimeSpan.FromMilliseconds(5));
         }
 
-        Assert.Contains(S4, leader.State.Configuration.Members);
-        Assert.Equal(isPromoted, leader.State.Configuration.IsVoter(S4));
+        Assert.Contains(S4, leader.Node.State.Configuration.Members);
+        Assert.Equal(isPromoted, leader.Node.State.Configuration.IsVoter(S4));
     }
 
     private static void Cause(AlarmKind kind, SimulatedCluster cluster, NodeId node)
@@ -211,7 +211,7 @@ public sealed class SteadyTrafficTests
     {
         for (var end = cluster.Now + TimeSpan.FromSeconds(seconds); cluster.Now < end;)
         {
-            foreach (var node in cluster.RunningNodes.Select(cluster.GetNode<int, int, int>))
+            foreach (var node in cluster.RunningNodes.Select(cluster.GetPlainNode<int, int, int>))
             {
                 _ = node.ProposeAsync(1);
                 _ = node.ReadAsync(count => count);
@@ -222,7 +222,7 @@ public sealed class SteadyTrafficTests
         }
     }
 
-    private sealed class Counter(Func<int, int> increment) : JsonStateMachine<int, int, int>
+    private sealed class Counter(Func<int, int> increment) : PlainStateMachine<int, int, int>
     {
         public override int InitialState => 0;
 

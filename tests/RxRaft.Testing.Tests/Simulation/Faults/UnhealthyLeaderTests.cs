@@ -16,7 +16,7 @@ public sealed class UnhealthyLeaderTests : IDisposable
 
     public UnhealthyLeaderTests()
     {
-        var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(TextStateMachine.Instance) with
+        var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(Texts.Instance) with
         {
             Protocol = ProtocolOptions.Default with { PreferredLeaderDelay = Seconds(3) },
             CustomizeProtocol = (node, settings) => settings with { LeaderPriority = node == S1 ? 2 : 1 },
@@ -134,7 +134,7 @@ public sealed class UnhealthyLeaderTests : IDisposable
     {
         var commands = new List<Task>();
         for (var end = cluster.Now + Seconds(seconds); cluster.Now < end; cluster.RunFor(Seconds(0.25)))
-            commands.Add(cluster.GetNode<string, string, string?>(node).ProposeAsync("a"));
+            commands.Add(cluster.GetPlainNode<string, string, string?>(node).ProposeAsync("a"));
         return commands;
     }
 }

@@ -49,9 +49,9 @@ public sealed class ElapsedTimeTests
     }
 
     private static TimeSpan ReadClock(SimulatedCluster cluster, NodeId node) =>
-        cluster.Await(cluster.GetNode<int, int, TimeSpan>(node).ProposeAsync(0));
+        cluster.Await(cluster.GetPlainNode<int, int, TimeSpan>(node).ProposeAsync(0));
 
-    private sealed class Clock : JsonStateMachine<int, int, TimeSpan>
+    private sealed class Clock : PlainStateMachine<int, int, TimeSpan>
     {
         public override int InitialState => 0;
 

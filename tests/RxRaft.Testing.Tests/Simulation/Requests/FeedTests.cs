@@ -3,7 +3,7 @@ using System.Linq;
 using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
-using Item = RxRaft.FeedItem<long, int, long>;
+using Item = RxRaft.FeedItem<long>;
 
 namespace RxRaft.Tests;
 
@@ -36,9 +36,9 @@ public sealed class FeedTests : IDisposable
     public void Subscriber_of_a_new_cluster_gets_the_first_command_as_a_command()
     {
         using var blank = Accounts.Start(new Sum());
-        var node = blank.GetNode<long, int, long>(blank.Nodes[0]);
+        var node = blank.GetPlainNode<long, int, long>(blank.Nodes[0]);
         var items = new List<Item>();
-        node.ObserveChanges().Subscribe(items.Add);
+        node.ObserveFeed().Subscribe(items.Add);
 
         blank.Await(node.ProposeAsync(7));
 
@@ -69,7 +69,7 @@ public sealed class FeedTests : IDisposable
         Propose(3_001);
         cluster.RunFor(Second);
 
-        Assert.Equal(Enumerable.Range(1, 3_001), items.OfType<Item.Applied>().Select(applied => applied.Command));
+        Assert.Equal(Enumerable.Range(1, 3_001), items.OfType<Item.Applied>().Select(applied => ((Plain<int>)applied.Command).Value));
         Assert.Empty(items.OfType<Item.Reset>());
     }
 
@@ -106,7 +106,7 @@ public sealed class FeedTests : IDisposable
     [Fact]
     public void Window_is_limited_by_bytes_too()
     {
-        Replace(ProtocolOptions.Paper with { Limits = new() { MaxFeedBytes = 9 + 2 * CommandRing<long>.SlotBytes } });
+        Replace(ProtocolOptions.Paper with { Limits = new() { MaxFeedBytes = 9 + 2 * CommandRing<RaftResult>.SlotBytes } });
         var all = Subscribe(Leader);
         Propose(1_000, 2_000, 3_000);
 
@@ -122,7 +122,7 @@ public sealed class FeedTests : IDisposable
         Propose(1, 2, 3, 4);
 
         Exception? error = null;
-        GetNode(Leader).ObserveChanges(start, allowReset: false).Subscribe(item => Assert.Fail($"{item}"), failure => error = failure);
+        GetNode(Leader).ObserveFeed(start, allowReset: false).Subscribe(item => Assert.Fail($"{item}"), failure => error = failure);
 
         var rejected = Assert.IsType<RequestOutcome.Rejected>(Assert.IsType<RaftRequestException>(error).Rejection);
         Assert.Equal(RejectionCause.ResetRequired, rejected.Cause);
@@ -232,14 +232,14 @@ public sealed class FeedTests : IDisposable
         cluster.RunFor(3.5 * Second);
 
         Assert.Equal("+1=1, +2=3", Describe(items.Take(2)));
-        Assert.Equal(Enumerable.Repeat(new Item.CaughtUp(items[1].Position), 4), items.Skip(2));
+        Assert.Equal(Enumerable.Repeat(new Item.CaughtUp { Position = items[1].Position }, 4), items.Skip(2));
         Assert.Equal(lastEntry, cluster.GetState(Leader).LastLog);
     }
 
     [Fact]
     public void Mark_does_not_overtake_commands_that_a_slow_subscriber_has_not_read()
     {
-        var feed = GetNode(Leader).ReadChangesAsync().GetAsyncEnumerator();
+        var feed = GetNode(Leader).Client.ReadFeedAsync().GetAsyncEnumerator();
         Assert.IsType<Item.Reset>(ReadNext());
         Assert.IsType<Item.CaughtUp>(ReadNext());
 
@@ -271,7 +271,7 @@ public sealed class FeedTests : IDisposable
     public void Slow_subscriber_gets_no_mark_that_has_become_old()
     {
         var node = Leader;
-        var items = GetNode(node).ReadChangesAsync().GetAsyncEnumerator();
+        var items = GetNode(node).Client.ReadFeedAsync().GetAsyncEnumerator();
         Assert.True(cluster.Await(items.MoveNextAsync().AsTask()));
         cluster.RunFor(0.5 * Second);
         cluster.Network.IsolateNode(node);
@@ -284,7 +284,7 @@ public sealed class FeedTests : IDisposable
     public void Subscriber_that_does_not_read_holds_back_no_compaction_and_is_reset()
     {
         Replace(Accounts.FrequentSnapshots with { Limits = SmallWindow.Limits });
-        var items = GetNode(Leader).ReadChangesAsync().GetAsyncEnumerator();
+        var items = GetNode(Leader).Client.ReadFeedAsync().GetAsyncEnumerator();
         cluster.Await(items.MoveNextAsync().AsTask());
         var start = items.Current.Position;
 
@@ -313,7 +313,8 @@ public sealed class FeedTests : IDisposable
 
         async Task ReadAsync(List<Item> items, CancellationToken token)
         {
-            await foreach (var item in GetNode(Leader).ReadChangesAsync(cancellationToken: token).ConfigureAwait(false)) items.Add(item);
+            await foreach (var item in GetNode(Leader).Client.ReadFeedAsync(cancellationToken: token).ConfigureAwait(false))
+                items.Add(item);
         }
     }
 
@@ -322,7 +323,7 @@ public sealed class FeedTests : IDisposable
     {
         var reads = 0;
         cluster.StartingEffects.Subscribe(started => reads += started.Effect is Effect.ServeReads ? 1 : 0);
-        var subscriptions = Enumerable.Range(0, 10).Select(_ => GetNode(Follower).ObserveChanges().Subscribe(_ => { })).ToList();
+        var subscriptions = Enumerable.Range(0, 10).Select(_ => GetNode(Follower).ObserveFeed().Subscribe(_ => { })).ToList();
         cluster.RunFor(1.5 * Second);
 
         subscriptions.ForEach(subscription => subscription.Dispose());
@@ -338,11 +339,11 @@ public sealed class FeedTests : IDisposable
         var refused = 0;
         for (var round = 1; round <= 30; round++)
         {
-            GetNode(Leader).ObserveChanges().Subscribe(_ => { }).Dispose();
+            GetNode(Leader).ObserveFeed().Subscribe(_ => { }).Dispose();
             var items = new List<Item>();
-            using var admitted = GetNode(Leader).ObserveChanges().Subscribe(items.Add);
+            using var admitted = GetNode(Leader).ObserveFeed().Subscribe(items.Add);
             Propose(1);
-            using var extra = GetNode(Leader).ObserveChanges().Subscribe(_ => { }, _ => refused++);
+            using var extra = GetNode(Leader).ObserveFeed().Subscribe(_ => { }, _ => refused++);
             Propose(1);
 
             Assert.Equal($"Start {2 * round - 2}, +1={2 * round - 1}, +1={2 * round}", Describe(items));
@@ -355,11 +356,11 @@ public sealed class FeedTests : IDisposable
     {
         Replace(ProtocolOptions.Paper with { Limits = new() { MaxFeedSubscribers = 2 } });
         var staying = Subscribe(Leader);
-        var leaving = GetNode(Leader).ObserveChanges().Subscribe(_ => { });
+        var leaving = GetNode(Leader).ObserveFeed().Subscribe(_ => { });
         Propose(1);
 
         Exception? error = null;
-        GetNode(Leader).ObserveChanges().Subscribe(_ => { }, failure => error = failure);
+        GetNode(Leader).ObserveFeed().Subscribe(_ => { }, failure => error = failure);
         leaving.Dispose();
         var next = Subscribe(Leader);
         Propose(2);
@@ -400,7 +401,7 @@ public sealed class FeedTests : IDisposable
         cluster = Start(settings);
     }
 
-    private RaftNode<long, int, long> GetNode(NodeId node) => cluster.GetNode<long, int, long>(node);
+    private PlainNode<long, int, long> GetNode(NodeId node) => cluster.GetPlainNode<long, int, long>(node);
 
     private void Propose(params int[] amounts)
     {
@@ -410,12 +411,12 @@ public sealed class FeedTests : IDisposable
     private List<Item> Subscribe(NodeId node, FeedPosition? after = null)
     {
         var items = new List<Item>();
-        GetNode(node).ObserveChanges(after).Subscribe(items.Add);
+        GetNode(node).ObserveFeed(after).Subscribe(items.Add);
         return items;
     }
 
     /// <summary>Throws for 0. With a factor it has a second level, at which the sum is multiplied by that.</summary>
-    private sealed class Sum(int? factor = null) : JsonStateMachine<long, int, long>
+    private sealed class Sum(int? factor = null) : PlainStateMachine<long, int, long>
     {
         public override long InitialState => 0;
 

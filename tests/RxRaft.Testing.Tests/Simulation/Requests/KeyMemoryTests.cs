@@ -55,7 +55,7 @@ public sealed class KeyMemoryTests : IDisposable
 
         // A client that knows only a much older time must repeat its commands anyway, and would then see the new capacity.
         cluster.RunFor(0.8 * Lifetime);
-        _ = cluster.GetNode<int, int, string>(Node).ProposeAsync(1);
+        _ = cluster.GetPlainNode<int, int, string>(Node).ProposeAsync(1);
         cluster.RunFor(0.4 * Lifetime);
 
         AssertSmallKeysAreAccepted();
@@ -64,7 +64,7 @@ public sealed class KeyMemoryTests : IDisposable
     [Fact]
     public void Command_without_a_key_frees_the_room_of_expired_keys()
     {
-        var node = cluster.GetNode<int, int, string>(Node);
+        var node = cluster.GetPlainNode<int, int, string>(Node);
         Assert.Equal(9, Enumerable.Range(0, 9).Count(IsAccepted));
         cluster.RunFor(0.6 * Lifetime);
         _ = node.ProposeAsync(1, "outlives the large keys");
@@ -80,7 +80,7 @@ public sealed class KeyMemoryTests : IDisposable
     public async Task Result_that_a_command_without_a_key_has_allocated_counts_on_real_threads()
     {
         var members = ClusterConfiguration.Of(1);
-        await using var node = RaftNode.Start(new()
+        await using var node = new PlainNode<string, int, string>(RaftNode.Start(new()
         {
             Id = Node,
             InitialConfiguration = members,
@@ -88,7 +88,7 @@ public sealed class KeyMemoryTests : IDisposable
             Storage = new InMemoryStorage(),
             Protocol = ProtocolOptions.Default with { Limits = new() { MaxIdempotencyBytes = 1 << 20 } },
             CheckDeterminism = false,
-        }, new Mailbox());
+        }, new Mailbox()));
 
         for (var key = 0; key < 10; key++)
         {
@@ -102,28 +102,29 @@ public sealed class KeyMemoryTests : IDisposable
 
     private void AssertSmallKeysAreAccepted()
     {
-        var results = Enumerable.Range(0, 100).Select(key => cluster.GetNode<int, int, string>(Node).ProposeAsync(1, $"s{key}")).ToList();
+        var results = Enumerable.Range(0, 100)
+            .Select(key => cluster.GetPlainNode<int, int, string>(Node).ProposeAsync(1, $"s{key}")).ToList();
         cluster.RunFor(Lifetime / 2);
         Assert.Equal(100, results.Count(result => result.IsCompletedSuccessfully));
     }
 
     private bool IsAccepted(int key)
     {
-        var result = cluster.GetNode<int, int, string>(Node).ProposeAsync(50_000, $"{key}");
+        var result = cluster.GetPlainNode<int, int, string>(Node).ProposeAsync(50_000, $"{key}");
         if (Record.Exception(() => cluster.Await(result, Lifetime)) is not { } failure) return true;
 
         Assert.Contains(nameof(Limits.MaxIdempotencyBytes), failure.Message);
         return false;
     }
 
-    private sealed class Mailbox : JsonStateMachine<string, int, string>
+    private sealed class Mailbox : PlainStateMachine<string, int, string>
     {
         public override string InitialState => "";
 
         public override (string State, string Result) Apply(string mail, int length, ApplyContext context) => (new('x', length), mail);
     }
 
-    private sealed class Reports : JsonStateMachine<int, int, string>
+    private sealed class Reports : PlainStateMachine<int, int, string>
     {
         public override int InitialState => 0;
 

@@ -33,7 +33,7 @@ public sealed class StoredResultTests : IDisposable
         Assert.Equal(2, cluster.Await(Node(S3).ProposeAsync("ordinary", "ordinary")).Count);
         Assert.Equal(1, cluster.Await(Node(S1).ProposeAsync(command, "odd")).Count);
         cluster.RunFor(TimeSpan.FromSeconds(1));        // for a comparison of the states
-        Assert.All(cluster.Nodes, node => Assert.Equal((2, 0), (Node(node).ReadStale().State, cluster[node].Status.Alarms.Count)));
+        Assert.All(cluster.Nodes, node => Assert.Equal((2, 0), (Node(node).LatestState.State, cluster[node].Status.Alarms.Count)));
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class StoredResultTests : IDisposable
         cluster.SetStateMachine(S1, new Counter<int>((count, _) => count));
         SnapshotAndRestart(S1);
 
-        var node = cluster.GetNode<int, string, int>(S1);
+        var node = cluster.GetPlainNode<int, string, int>(S1);
         Assert.Throws<ResultLostException>(() => cluster.Await(node.ProposeAsync("ordinary", "key")));
         Assert.Equal(2, cluster.Await(node.ProposeAsync("ordinary")));
         Assert.Matches("2 cannot be read. The first: JsonException", Assert.Single(warnings));
@@ -104,7 +104,7 @@ public sealed class StoredResultTests : IDisposable
         Assert.Equal(5, cluster.Await(Node(follower).ReadAsync(count => count)));
     }
 
-    private RaftNode<int, string, Share> Node(NodeId id) => cluster.GetNode<int, string, Share>(id);
+    private PlainNode<int, string, Share> Node(NodeId id) => cluster.GetPlainNode<int, string, Share>(id);
 
     private void Start(long maxVerifiedBytes = 1 << 20, int trailingEntries = 1_000)
     {
@@ -141,7 +141,7 @@ public sealed class StoredResultTests : IDisposable
 
     public sealed record Share(int Count, double Part = 1, string Text = "", IEnumerable<string>? Lines = null);
 
-    private sealed class Counter<TResult>(Func<int, string, TResult> createResult) : JsonStateMachine<int, string, TResult>
+    private sealed class Counter<TResult>(Func<int, string, TResult> createResult) : PlainStateMachine<int, string, TResult>
     {
         public override int InitialState => 0;
 

@@ -25,9 +25,9 @@ public sealed class TimerLoopTests : IDisposable
 
     public enum Clock { Elapsed, Wall }
 
-    private RaftNode<Table, Command, int> Leader => cluster.GetNode<Table, Command, int>(cluster.Leader!.Value);
+    private PlainNode<Table, Command, int> Leader => cluster.GetPlainNode<Table, Command, int>(cluster.Leader!.Value);
 
-    private Table State => Leader.ReadStale().State;
+    private Table State => Leader.LatestState.State;
 
     private IEnumerable<Alarm> Alarms => Leader.Status.Alarms;
 
@@ -38,8 +38,8 @@ public sealed class TimerLoopTests : IDisposable
     {
         Propose(new(Clock.Elapsed, Id: 1, Add: 1, Repeats: Endless));
         cluster.RunUntil(_ => Alarms.Any(), 10 * Second);
-        var (former, lastIndex) = (Leader, Leader.State.Log.LastIndex);
-        cluster.RunUntil(_ => former.State.Log.LastIndex > lastIndex, 2 * Second);
+        var (former, lastIndex) = (Leader, Leader.Node.State.Log.LastIndex);
+        cluster.RunUntil(_ => former.Node.State.Log.LastIndex > lastIndex, 2 * Second);
 
         cluster.Network.IsolateNode(former.Id);
         cluster.RunFor(5 * Second);
@@ -173,13 +173,13 @@ public sealed class TimerLoopTests : IDisposable
             clock == Clock.Wall ? this with { Dates = jobs } : this with { Durations = jobs };
     }
 
-    private sealed class Jobs : JsonStateMachine<Table, Command, int>
+    private sealed class Jobs : PlainStateMachine<Table, Command, int>
     {
         public override Table InitialState => new([], [], Runs: 0, Done: 0);
 
-        public override Option<Timer<Command>> GetNextTimer(Table table) => Earliest(
-            table.Durations.Min is { } first ? At(new TimeSpan(first.Due), new(Clock.Elapsed, first.Id)) : None,
-            table.Dates.Min is { } dated ? At(new DateTimeOffset(dated.Due, TimeSpan.Zero), new(Clock.Wall, dated.Id)) : None);
+        public override RaftTimer<Table>? GetNextTimer(Table table) => Earliest(
+            table.Durations.Min is { } first ? At(new TimeSpan(first.Due), new(Clock.Elapsed, first.Id)) : null,
+            table.Dates.Min is { } dated ? At(new DateTimeOffset(dated.Due, TimeSpan.Zero), new(Clock.Wall, dated.Id)) : null);
 
         public override (Table State, int Result) Apply(Table table, Command command, ApplyContext context)
         {

@@ -23,7 +23,7 @@ public sealed class TimerTests : IDisposable
 
     private NodeId Leader => cluster.Leader!.Value;
 
-    private Book State => cluster.GetNode<Book, Command, int>(Leader).ReadStale().State;
+    private Book State => cluster.GetPlainNode<Book, Command, int>(Leader).LatestState.State;
 
     private IEnumerable<AlarmKind> Alarms =>
         cluster.RunningNodes.SelectMany(node => cluster[node].Status.Alarms).Select(alarm => alarm.Kind);
@@ -48,12 +48,12 @@ public sealed class TimerTests : IDisposable
     {
         var options = cluster.Options with { Protocol = ProtocolOptions.Paper with { LeaderPriority = 0 } };
         using var other = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
-        var node = other.GetNode<Book, Command, int>(new(1));
+        var node = other.GetPlainNode<Book, Command, int>(new(1));
         _ = node.ProposeAsync(new(Add: 1, After: Second));
 
         other.RunFor(3 * Second);
 
-        Assert.Single(node.ReadStale().State.Fired);
+        Assert.Single(node.LatestState.State.Fired);
     }
 
     [Fact]
@@ -270,7 +270,7 @@ public sealed class TimerTests : IDisposable
 
         for (var second = 0; second < 2 * seconds + 3; second++)
         {
-            _ = cluster.GetNode<Book, Command, int>(Leader).ProposeAsync(new(Cancel: 99));
+            _ = cluster.GetPlainNode<Book, Command, int>(Leader).ProposeAsync(new(Cancel: 99));
             cluster.RunFor(Second);
         }
 
@@ -349,7 +349,7 @@ public sealed class TimerTests : IDisposable
         Assert.Equal((0, 0), (State.Fired.Count, State.IdleCommands));
     }
 
-    private void Propose(Command command) => cluster.Await(cluster.GetNode<Book, Command, int>(Leader).ProposeAsync(command), Second);
+    private void Propose(Command command) => cluster.Await(cluster.GetPlainNode<Book, Command, int>(Leader).ProposeAsync(command), Second);
 
     private void RestartAll(TimeSpan outage)
     {
@@ -371,27 +371,27 @@ public sealed class TimerTests : IDisposable
     /// <summary>Arrays are compared by reference, so a job from the log is equal to none in the state.</summary>
     private sealed record Job(ImmutableArray<string> Tags);
 
-    private sealed class Jobs : JsonStateMachine<ImmutableList<Job>, Job, int>
+    private sealed class Jobs : PlainStateMachine<ImmutableList<Job>, Job, int>
     {
         public override ImmutableList<Job> InitialState => [new(["mail"])];
 
-        public override Option<Timer<Job>> GetNextTimer(ImmutableList<Job> jobs) => jobs.IsEmpty ? None : At(Second, jobs[0]);
+        public override RaftTimer<ImmutableList<Job>>? GetNextTimer(ImmutableList<Job> jobs) => jobs.IsEmpty ? null : At(Second, jobs[0]);
 
         public override (ImmutableList<Job> State, int Result) Apply(ImmutableList<Job> jobs, Job job, ApplyContext context) =>
             (jobs.Remove(job), 0);
     }
 
-    private sealed class Deadlines : JsonStateMachine<Book, Command, int>
+    private sealed class Deadlines : PlainStateMachine<Book, Command, int>
     {
         public Fault Fault { get; set; }
 
         public override Book InitialState => new([], [], [], 0, default);
 
-        public override Option<Timer<Command>> GetNextTimer(Book book) => Fault == Fault.NextTimerThrows && !book.Durations.IsEmpty
+        public override RaftTimer<Book>? GetNextTimer(Book book) => Fault == Fault.NextTimerThrows && !book.Durations.IsEmpty
             ? throw new InvalidOperationException("broken")
             : Earliest(
-                book.Durations.IsEmpty ? None : At(book.Durations.Min.Due, new(Fire: book.Durations.Min.Id)),
-                book.Dates.IsEmpty ? None : At(book.Dates.Min.Due, new(Fire: book.Dates.Min.Id)));
+                book.Durations.IsEmpty ? null : At(book.Durations.Min.Due, new(Fire: book.Durations.Min.Id)),
+                book.Dates.IsEmpty ? null : At(book.Dates.Min.Due, new(Fire: book.Dates.Min.Id)));
 
         public override (Book State, int Result) Apply(Book book, Command command, ApplyContext context) => (command switch
         {

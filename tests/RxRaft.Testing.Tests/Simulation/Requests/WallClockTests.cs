@@ -171,13 +171,13 @@ public sealed class WallClockTests : IDisposable
     private void AssertTrueWallClock(NodeId node, double toleranceSeconds = 0.2)
     {
         var before = Noon + cluster.Now;
-        var time = cluster.Await(cluster.GetNode<int, int, DateTimeOffset>(node).ProposeAsync(0), 5 * Second);
+        var time = cluster.Await(cluster.GetPlainNode<int, int, DateTimeOffset>(node).ProposeAsync(0), 5 * Second);
 
         // A reading of another clock includes the delay of a message.
         Assert.InRange(time, before - toleranceSeconds * Second, Noon + cluster.Now + toleranceSeconds * Second);
     }
 
-    private sealed class Calendar : JsonStateMachine<int, int, DateTimeOffset>
+    private sealed class Calendar : PlainStateMachine<int, int, DateTimeOffset>
     {
         public override int InitialState => 0;
 

@@ -87,50 +87,50 @@ public sealed class BackupUpgradeTestTests : IDisposable
     [Theory]
     [InlineData(false, 2)]
     [InlineData(true, 1)]
-    public async Task Part_gets_only_its_own_data(bool isInSnapshot, int commandCount)
+    public async Task State_machine_gets_only_its_own_data(bool isInSnapshot, int commandCount)
     {
         test.TakeSnapshots();
-        var part = test.DeployPart(new Wallet());
-        test.Pay(test.Main.GetPart(part), "Part", 20);
+        var machine = test.DeployNamed(new Wallet());
+        test.Pay(test.Named, "Named", 20);
         if (isInSnapshot) test.TakeSnapshots();
         test.Pay(-1);
-        test.Pay(test.Main.GetPart(part), "Part", -2);
+        test.Pay(test.Named, "Named", -2);
         await BackUp();
 
-        var result = BackupUpgradeTest.Run(path, part, new Wallet().AsPart());
-        var violation = Assert.Throws<PropertyViolationException>(() => BackupUpgradeTest.Run(path, part, Wallet.Changed.AsPart()));
+        var result = BackupUpgradeTest.Run(path, machine, new Wallet().AsNamed());
+        var violation = Assert.Throws<PropertyViolationException>(() => BackupUpgradeTest.Run(path, machine, Wallet.Changed.AsNamed()));
 
         Assert.Equal((18, commandCount), (Assert.Single(result.State.ByAccount).Value, result.CommandCount));
         Assert.Contains(":-2}", violation.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Part_that_is_younger_than_the_snapshot_gets_the_clock_of_the_cluster()
+    public async Task State_machine_that_is_younger_than_the_snapshot_gets_the_clock_of_the_cluster()
     {
         test.Pay(1);
         test.TakeSnapshots();
-        var part = test.DeployPart(new Wallet { GetAmount = (_, context) => (int)context.ElapsedTime.TotalMilliseconds });
-        var node = test.Main.GetPart(part);
+        var machine = test.DeployNamed(new Wallet { GetAmount = (_, context) => (int)context.ElapsedTime.TotalMilliseconds });
+        var node = test.Named;
         test.Pay(node, "Time", 0);
         await BackUp();
 
-        var result = BackupUpgradeTest.Run(path, part, part);
+        var result = BackupUpgradeTest.Run(path, machine, machine);
 
         Assert.Equal(node.LatestState.State.ByAccount["Time"], result.State.ByAccount["Time"]);
     }
 
     [Fact]
-    public async Task Part_that_the_backup_lacks_does_not_pass()
+    public async Task State_machine_that_the_backup_lacks_does_not_pass()
     {
         await BackUp();
-        var part = new Wallet().AsPart();
+        var machine = new Wallet().AsNamed();
 
-        AssertRefused(() => BackupUpgradeTest.Run(path, part, part), "has no data of the part 'wallet'");
+        AssertRefused(() => BackupUpgradeTest.Run(path, machine, machine), "has no data of the state machine 'wallet'");
     }
 
     [Fact]
-    public void Renamed_part_is_refused() =>
-        AssertRefused(() => BackupUpgradeTest.Run(path, new Wallet().AsPart(), new Wallet().AsPart("purse")), "keep its name");
+    public void Renamed_state_machine_is_refused() =>
+        AssertRefused(() => BackupUpgradeTest.Run(path, new Wallet().AsNamed(), new Wallet().AsNamed("purse")), "keep its name");
 
     [Fact]
     public void Incomplete_file_is_refused() => AssertRefused(() => BackupUpgradeTest.Run(path, new Wallet(), new Wallet()), "is cut off");
@@ -149,7 +149,7 @@ public sealed class BackupUpgradeTestTests : IDisposable
 
     private static void AssertRefused(Action run, string pattern) => Assert.Matches(pattern, Assert.Throws<ArgumentException>(run).Message);
 
-    private async Task AssertUnsafe<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> release, string pattern)
+    private async Task AssertUnsafe<TState, TCommand, TResult>(PlainStateMachine<TState, TCommand, TResult> release, string pattern)
     {
         await BackUp();
         var violation = Assert.Throws<PropertyViolationException>(() => BackupUpgradeTest.Run(path, new Wallet(), release));
@@ -158,12 +158,12 @@ public sealed class BackupUpgradeTestTests : IDisposable
 
     private async Task BackUp()
     {
-        using var backup = await test.Main.CreateBackupAsync(new("wallet"), allowStale: true);
+        using var backup = await test.Main.Node.CreateBackupAsync(new("wallet"), allowStale: true);
         await using var file = File.Create(path);
         await backup.WriteToAsync(file);
     }
 
-    private sealed class OtherCommands : JsonStateMachine<Balances, int, int>
+    private sealed class OtherCommands : PlainStateMachine<Balances, int, int>
     {
         public override Balances InitialState => new Wallet().InitialState;
 

@@ -23,17 +23,17 @@ internal sealed record DocumentedChange(string Name, string Quote, params IRelea
 /// <summary>The changes of the section "A new version". Most releases use one type for their state and their results.</summary>
 internal static class DocumentedChanges
 {
-    private const string NewCommand = "a new type of command, or a new value of an enum", NewMember = "a new member of a state or result",
-        RemovedMember = "removing a member of a state or result", RemovedCommand = "removing a command, or a member of a command";
+    private const string NewMember = "a new member of a state or result", RemovedMember = "removing a member of a state or result",
+        RemovedCommand = "removing a command, or a member of a command";
 
     private static readonly (int, int) Both = (1, 2), Only2 = (2, 2);
 
     public static readonly DocumentedChange[] Table =
     [
-        new("new command", NewCommand,
+        new("new command", "a new type of command",
             Plain<OneKind>([new OneKind.Add()], (_, _) => 1),
             Plain<TwoKinds>([new TwoKinds.Add(), new TwoKinds.Bonus(5)], AmountOf, Both, command => command is TwoKinds.Bonus)),
-        new("new enum value", NewCommand,
+        new("new enum value", "a new value of an enum in a command",
             Plain([OneSize.Small], (_, _) => 1),
             Plain([TwoSizes.Small, TwoSizes.Big], (size, _) => size is TwoSizes.Big ? 5 : 1, Both, size => size is TwoSizes.Big)),
         new("new member of a command", "a new member of a command",

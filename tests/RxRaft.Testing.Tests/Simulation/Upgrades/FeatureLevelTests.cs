@@ -142,7 +142,7 @@ public sealed class FeatureLevelTests
 
         cluster.Deploy(new LevelList(throwsAt: 0), S1);
 
-        Assert.Equal("34", cluster.Await(cluster.GetNode<string, int, long>(S1).ReadAsync(levels => levels)));
+        Assert.Equal("34", cluster.Await(cluster.GetPlainNode<string, int, long>(S1).ReadAsync(levels => levels)));
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class FeatureLevelTests
 
         cluster.Deploy(new LevelList(throwsAt: 0), S1);
 
-        Assert.Equal("34", cluster.Await(cluster.GetNode<string, int, long>(S1).ReadAsync(levels => levels)));
+        Assert.Equal("34", cluster.Await(cluster.GetPlainNode<string, int, long>(S1).ReadAsync(levels => levels)));
     }
 
     [Fact]
@@ -237,7 +237,7 @@ public sealed class FeatureLevelTests
     }
 
     /// <summary>Its state lists the levels to which it was upgraded.</summary>
-    private sealed class LevelList(int throwsAt) : JsonStateMachine<string, int, long>
+    private sealed class LevelList(int throwsAt) : PlainStateMachine<string, int, long>
     {
         public override string InitialState => "";
 

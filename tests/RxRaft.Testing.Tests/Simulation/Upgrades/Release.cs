@@ -27,7 +27,7 @@ internal interface ICounted
 /// <param name="json">By default the default options.</param>
 internal sealed class Release<TState, TCommand, TResult>(
     TState initial, TCommand[] commands, Func<TState, TCommand, int, (TState, TResult)> apply, JsonSerializerOptions? json = null)
-    : JsonStateMachine<TState, TCommand, TResult>(json), IStateMachine<TState, TCommand, TResult>, IRelease
+    : PlainStateMachine<TState, TCommand, TResult>(json), IRelease
     where TState : notnull
     where TResult : notnull
 {
@@ -43,11 +43,11 @@ internal sealed class Release<TState, TCommand, TResult>(
     /// <summary>Null for JSON. The types of other formats are mutable.</summary>
     public (ISerializer<TState> States, ISerializer<TCommand> Commands, ISerializer<TResult> Results)? Format { get; init; }
 
-    ISerializer<TState> IStateMachine<TState, TCommand, TResult>.StateSerializer => Format?.States ?? StateSerializer;
+    public override ISerializer<TState>? StateFormat => Format?.States;
 
-    ISerializer<TCommand> IStateMachine<TState, TCommand, TResult>.CommandSerializer => Format?.Commands ?? CommandSerializer;
+    public override ISerializer<TCommand> CommandFormat => Format?.Commands ?? base.CommandFormat;
 
-    ISerializer<TResult> IStateMachine<TState, TCommand, TResult>.ResultSerializer => Format?.Results ?? ResultSerializer;
+    public override ISerializer<TResult> ResultFormat => Format?.Results ?? base.ResultFormat;
 
     public override bool AllowsMutableTypes => Format is not null;
 
@@ -68,11 +68,11 @@ internal sealed class Release<TState, TCommand, TResult>(
 
     public long Propose(SimulatedCluster cluster, NodeId node, int number, string? key)
     {
-        var (target, command) = (cluster.GetNode<TState, TCommand, TResult>(node), commands[number % commands.Length]);
+        var (target, command) = (cluster.GetPlainNode<TState, TCommand, TResult>(node), commands[number % commands.Length]);
         var request = key is null ? target.ProposeAsync(command) : target.ProposeAsync(command, key);
         return GetCount(cluster.Await(request));
     }
 
     public long ReadCount(SimulatedCluster cluster, NodeId node) =>
-        cluster.Await(cluster.GetNode<TState, TCommand, TResult>(node).ReadAsync(state => GetCount(state)));
+        cluster.Await(cluster.GetPlainNode<TState, TCommand, TResult>(node).ReadAsync(state => GetCount(state)));
 }

@@ -47,14 +47,14 @@ public sealed class ReplayCheckTests : IDisposable
     }
 
     [Fact]
-    public void Changed_rule_of_a_part_is_noticed()
+    public void Changed_rule_of_a_named_state_machine_is_noticed()
     {
-        var part = test.DeployPart(new Wallet());
-        test.Pay(test.Main.GetPart(part), "Acme", 100, -5);
+        test.DeployNamed(new Wallet());
+        test.Pay(test.Named, "Acme", 100, -5);
 
-        test.DeployPart(Wallet.Changed);
+        test.DeployNamed(Wallet.Changed);
 
-        Assert.Contains("the part 'wallet' another state", Alarm, StringComparison.Ordinal);
+        Assert.Contains("the state machine 'wallet' another state", Alarm, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class ReplayCheckTests : IDisposable
 
     public void Dispose() => test.Dispose();
 
-    private static async Task RunOnDisk(DirectoryInfo directory, Wallet release, Func<RaftNode<Balances, Payment, int>, Task> use)
+    private static async Task RunOnDisk(DirectoryInfo directory, Wallet release, Func<PlainNode<Balances, Payment, int>, Task> use)
     {
         var members = ClusterConfiguration.Of(1);
         using var storage = FileStorage.Open(directory.FullName, new("wallet"), S1);
@@ -157,6 +157,6 @@ public sealed class ReplayCheckTests : IDisposable
             Protocol = ProtocolOptions.Paper,
         };
         await using var node = RaftNode.Start(options, release);
-        await use(node);
+        await use(new(node));
     }
 }

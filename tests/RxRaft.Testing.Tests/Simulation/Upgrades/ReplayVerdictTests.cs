@@ -82,21 +82,21 @@ public sealed class ReplayVerdictTests
         Compare(new Constant<TOld>(old, new ProtobufSerializer<TOld>()), new Constant<T>(current, new ProtobufSerializer<T>()));
 
     private static ReplayVerdict Compare<TOld, T>(Constant<TOld> old, Constant<T> current) =>
-        current.Copy().CompareReplay(Seq1((PartDigest)old.Copy().ComputeReplayDigest()));
+        current.Copy().CompareReplay(Seq1((StateMachineDigest)old.Copy().ComputeReplayDigest()));
 
     [JsonDerivedType(typeof(Done<Noted>), "done")]
     private abstract record Outcome;
 
     private sealed record Done<T>(T Value) : Outcome;
 
-    private sealed record Constant<T>(T InitialState, ISerializer<T> StateSerializer) : IStateMachine<T, int, int>
+    private sealed class Constant<T>(T initial, ISerializer<T> states) : PlainStateMachine<T, int, int>
     {
-        public ISerializer<int> CommandSerializer { get; } = new SystemTextJsonSerializer<int>();
+        public override T InitialState => initial;
 
-        public ISerializer<int> ResultSerializer => CommandSerializer;
+        public override ISerializer<T> StateFormat => states;
 
-        public (T State, int Result) Apply(T state, int command, ApplyContext context) => (state, 0);
+        public override (T State, int Result) Apply(T state, int command, ApplyContext context) => (state, 0);
 
-        public StateCopy<T, int, int> Copy() => new(this, ReplicatedState.CreateInitial(this), maxVerifiedBytes: null);
+        public StateCopy<T> Copy() => new(this, ReplicatedState.CreateInitial(this), maxVerifiedBytes: null);
     }
 }

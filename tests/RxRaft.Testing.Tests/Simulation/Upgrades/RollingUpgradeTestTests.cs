@@ -41,13 +41,23 @@ public sealed class RollingUpgradeTestTests
 
         Assert.Equal([1, 2, 3, 4], next.AppliedLevels);
 
-        static WorkloadDefinition<int, int, int> Define(Ladder version) => new(version, (random, _, _) => 1 + random.NextInt(3));
+        static Workload<int> Define(Ladder version) => version.CreateWorkload((random, _) => 1 + random.NextInt(3));
+    }
+
+    [Fact]
+    public void Changed_name_is_reported()
+    {
+        var (old, next) = (new Shares().CreateWorkload((_, _) => 1), new Shares("shares").CreateWorkload((_, _) => 1));
+
+        var failure = Assert.Throws<ArgumentException>(() => RollingUpgradeTest.Run(old, next));
+
+        Assert.StartsWith("'main' is now named 'shares'", failure.Message);
     }
 
     [Fact]
     public void Result_that_neither_version_can_store_passes()
     {
-        var version = new WorkloadDefinition<int, int, double>(new Shares(), (random, _, _) => random.NextInt(2));
+        var version = new Shares().CreateWorkload((random, _) => random.NextInt(2));
 
         RollingUpgradeTest.Run(version, version);
     }
@@ -56,34 +66,30 @@ public sealed class RollingUpgradeTestTests
     [Trait(Category.Name, Category.Slow)]
     public void Command_of_a_timer_is_not_taken_for_a_repeated_request()
     {
-        var version = new WorkloadDefinition<TimeSpan, bool, int>(new Metronome(), (random, _, _) => random.NextBool(0.5));
+        var version = new Metronome().CreateWorkload((random, _) => random.NextBool(0.5));
 
         RollingUpgradeTest.Run(version, version);
     }
 
     private static void RunRemoval(bool clearsState) => RollingUpgradeTest.Run(
-        new WorkloadDefinition<Noted, int, Noted>(
-            new Release<Noted, int, Noted>(new(0, "note"), [], (state, _, _) => (state with { Count = 1 }, state))
-            {
-                Levels = (1, 2),
-                Upgrade = state => clearsState ? state with { Note = null } : state,
-            },
-            (_, _, _) => 1),
-        new WorkloadDefinition<Total, int, Total>(
-            new Release<Total, int, Total>(new(0), [], (state, _, _) => (new(1), state)) { Levels = (2, 2) }, (_, _, _) => 1));
+        new Release<Noted, int, Noted>(new(0, "note"), [], (state, _, _) => (state with { Count = 1 }, state))
+        {
+            Levels = (1, 2),
+            Upgrade = state => clearsState ? state with { Note = null } : state,
+        }.CreateWorkload((_, _) => 1),
+        new Release<Total, int, Total>(new(0), [], (state, _, _) => (new(1), state)) { Levels = (2, 2) }.CreateWorkload((_, _) => 1));
 
     private static string GetFailure(NewAccount version) => Assert.Throws<PropertyViolationException>(() => Run(version, seed: 1)).Message;
 
     private static void Run(NewAccount version, ulong seed) => RollingUpgradeTest.Run(
-        new WorkloadDefinition<OldAccount.State, OldAccount.Command, long>(
-            new OldAccount(), (random, _, _) => new OldAccount.Deposit(random.NextInt(5) - 1)),
-        new WorkloadDefinition<NewAccount.State, NewAccount.Command, long>(version, (random, _, _) => random.NextBool(0.2)
+        new OldAccount().CreateWorkload(OldAccount.Command (random, _) => new OldAccount.Deposit(random.NextInt(5) - 1)),
+        version.CreateWorkload(NewAccount.Command (random, _) => random.NextBool(0.2)
             ? new NewAccount.Reset()
             : new NewAccount.Deposit(random.NextInt(5) - 1, random.NextBool(0.2) ? "rent" : null)),
         seed);
 
     /// <summary>Each command is the level that it needs.</summary>
-    private sealed class Ladder(int maxLevel) : JsonStateMachine<int, int, int>
+    private sealed class Ladder(int maxLevel) : PlainStateMachine<int, int, int>
     {
         public SortedSet<int> AppliedLevels { get; } = [];
 
@@ -100,19 +106,21 @@ public sealed class RollingUpgradeTestTests
         }
     }
 
-    private sealed class Shares : JsonStateMachine<int, int, double>
+    private sealed class Shares(string name = "main") : PlainStateMachine<int, int, double>
     {
+        public override string Name => name;
+
         public override int InitialState => 0;
 
         public override (int State, double Result) Apply(int total, int amount, ApplyContext context) => (total + amount, 1.0 / amount);
     }
 
     /// <summary>The state is the time of the next beat. Clients can send the command of the timer, too.</summary>
-    private sealed class Metronome : JsonStateMachine<TimeSpan, bool, int>
+    private sealed class Metronome : PlainStateMachine<TimeSpan, bool, int>
     {
         public override TimeSpan InitialState => TimeSpan.Zero;
 
-        public override Option<Timer<bool>> GetNextTimer(TimeSpan next) => At(next, true);
+        public override RaftTimer<TimeSpan>? GetNextTimer(TimeSpan next) => At(next, true);
 
         public override (TimeSpan State, int Result) Apply(TimeSpan next, bool isBeat, ApplyContext context) =>
             (isBeat && next <= context.ElapsedTime ? context.ElapsedTime + TimeSpan.FromMilliseconds(20) : next, 0);

@@ -8,7 +8,7 @@ internal sealed record Payment(string Account, int Amount);
 internal sealed record Balances(ImmutableDictionary<string, int> ByAccount);
 
 /// <summary>A state machine whose releases differ by their properties.</summary>
-internal sealed class Wallet : JsonStateMachine<Balances, Payment, int>
+internal sealed class Wallet : PlainStateMachine<Balances, Payment, int>
 {
     /// <summary>Turns 100 - 5 into 105, without a feature level.</summary>
     public static Wallet Changed => new() { GetAmount = (payment, _) => Math.Abs(payment.Amount) };
@@ -39,7 +39,21 @@ internal sealed class Wallet : JsonStateMachine<Balances, Payment, int>
         return (new(state.ByAccount.SetItem(command.Account, balance)), Result);
     }
 
-    public RaftPart<Balances, Payment, int> AsPart(string name = "wallet") => new(name, this);
+    public NamedWallet AsNamed(string name = "wallet") => new(this) { GivenName = name };
+}
+
+internal sealed record Savings(ImmutableDictionary<string, int> ByAccount);
+
+/// <summary>Has the rule of a <see cref="Wallet"/>, but a type of state of its own, so that it can run beside one.</summary>
+internal sealed class NamedWallet(Wallet rules) : PlainStateMachine<Savings, Payment, int>
+{
+    public override Savings InitialState => new(rules.InitialState.ByAccount);
+
+    public override (Savings State, int Result) Apply(Savings state, Payment command, ApplyContext context)
+    {
+        var (next, result) = rules.Apply(new(state.ByAccount), command, context);
+        return (new(next.ByAccount), result);
+    }
 }
 
 /// <summary>What tests do with three nodes that have the default settings and a <see cref="Wallet"/>.</summary>
@@ -55,7 +69,9 @@ internal static class Wallets
 
     extension(VirtualCluster<Balances, Payment, int> test)
     {
-        public RaftNode<Balances, Payment, int> Main => test[1];
+        public PlainNode<Balances, Payment, int> Main => test[1];
+
+        public PlainNode<Savings, Payment, int> Named => new(test.Main.Node);
 
         public NodeId[] Stopped => [.. test.Cluster.Nodes.Where(node => test.Cluster.GetState(node).HasAlarm(AlarmKind.ApplyStopped))];
 
@@ -63,19 +79,19 @@ internal static class Wallets
 
         public void Pay(params int[] amounts) => test.Pay(test.Main, "Acme", amounts);
 
-        public void Pay(RaftNode<Balances, Payment, int> node, string account, params int[] amounts)
+        public void Pay<TState>(PlainNode<TState, Payment, int> node, string account, params int[] amounts)
         {
             foreach (var amount in amounts) test.Await(node.ProposeAsync(new(account, amount)));
             test.Advance(1.2);
         }
 
-        /// <summary>Restarts all nodes with a release of the wallet as their only part.</summary>
-        public RaftPart<Balances, Payment, int> DeployPart(Wallet release)
+        /// <summary>Restarts all nodes with a release of the wallet beside the main one.</summary>
+        public NamedWallet DeployNamed(Wallet release)
         {
-            var part = release.AsPart();
-            test.ConfigureNode = node => node with { Parts = [part] };
+            var machine = release.AsNamed();
+            test.ConfigureNode = node => node with { StateMachines = [.. node.StateMachines, machine] };
             test.Deploy(new Wallet());
-            return part;
+            return machine;
         }
     }
 }

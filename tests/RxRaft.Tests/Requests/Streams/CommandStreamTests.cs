@@ -23,9 +23,9 @@ public sealed class CommandStreamTests : IDisposable
     private Exception? error;
     private bool hasEnded;
 
-    private RaftNode<Tally, string, int> Leader => GetNode(cluster.Leader ?? throw new InvalidOperationException("no leader"));
+    private PlainNode<Tally, string, int> Leader => GetNode(cluster.Leader ?? throw new InvalidOperationException("no leader"));
 
-    private RaftNode<Tally, string, int> Follower => GetNode(cluster.RunningNodes.First(node => node != Leader.Id));
+    private PlainNode<Tally, string, int> Follower => GetNode(cluster.RunningNodes.First(node => node != Leader.Id));
 
     public void Dispose() => cluster?.Dispose();
 
@@ -89,7 +89,7 @@ public sealed class CommandStreamTests : IDisposable
         Run(Leader.ProposeInOrder(Numbers(300)));
 
         AssertAppliedInOrder(300);
-        Assert.InRange(Leader.State.Log.LastIndex.Value, 300ul, 900ul);
+        Assert.InRange(Leader.Node.State.Log.LastIndex.Value, 300ul, 900ul);
     }
 
     [Fact]
@@ -251,7 +251,7 @@ public sealed class CommandStreamTests : IDisposable
 
         stream.Dispose();
 
-        Assert.Equal((false, 0), (commands.HasObservers, Leader.Runtime.Clients.Pending.Count));
+        Assert.Equal((false, 0), (commands.HasObservers, Leader.Node.Runtime.Clients.Pending.Count));
         cluster.RunFor(30 * Millisecond);
         Assert.Equal([1], results);
     }
@@ -261,7 +261,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start();
         var (commands, reasons) = (new Subject<string>(), new List<Reason>());
-        using var steps = Leader.Transitions.Subscribe(step => reasons.AddRange(step.Reasons));
+        using var steps = Leader.Node.Transitions.Subscribe(step => reasons.AddRange(step.Reasons));
         using var stream = Leader.ProposeInOrder(commands).Subscribe(_ => throw new FormatException());
 
         commands.OnNext("1");
@@ -304,14 +304,14 @@ public sealed class CommandStreamTests : IDisposable
     {
         var members = ClusterConfiguration.Of(1);
         var id = new NodeId(1);
-        await using var node = RaftNode.Start(new()
+        await using var node = new PlainNode<Tally, string, int>(RaftNode.Start(new()
         {
             Id = id,
             InitialConfiguration = members,
             Transport = new InMemoryNetwork(members).Connect(id),
             Storage = new InMemoryStorage(),
             Protocol = ProtocolOptions.Paper,
-        }, new TallyStateMachine());
+        }, new TallyStateMachine()));
 
         var (offered, delivered, largestLead) = (0, 0, 0);
         var source = Numbers(count).Do(_ => largestLead = Math.Max(largestLead, offered++ - Volatile.Read(ref delivered)));
@@ -329,7 +329,7 @@ public sealed class CommandStreamTests : IDisposable
     private IObservable<string> OnePerMillisecond(int count) =>
         Observable.Interval(Millisecond, scheduler).Take(count).Select(number => $"{number + 1}");
 
-    private RaftNode<Tally, string, int> GetNode(NodeId id) => cluster.GetNode<Tally, string, int>(id);
+    private PlainNode<Tally, string, int> GetNode(NodeId id) => cluster.GetPlainNode<Tally, string, int>(id);
 
     private void Start(ulong seed = 1, Limits? limits = null, NetworkFaults? network = null)
     {
@@ -372,7 +372,7 @@ public sealed class CommandStreamTests : IDisposable
     /// <summary>How many numbers were applied, and whether they were 1, 2, 3 and so on.</summary>
     public sealed record Tally(int Count, bool IsInOrder);
 
-    private sealed class TallyStateMachine : JsonStateMachine<Tally, string, int>
+    private sealed class TallyStateMachine : PlainStateMachine<Tally, string, int>
     {
         public override Tally InitialState => new(0, IsInOrder: true);
 

@@ -20,9 +20,9 @@ public sealed class NamedStreamTests : IDisposable
     private readonly List<long> starts = [];
     private SimulatedCluster cluster = null!;
 
-    private RaftNode<Table, int, int> Leader => GetNode(cluster.Leader!.Value);
+    private PlainNode<Table, int, int> Leader => GetNode(cluster.Leader!.Value);
 
-    private RaftNode<Table, int, int> Follower => GetNode(cluster.RunningNodes.First(node => node != Leader.Id));
+    private PlainNode<Table, int, int> Follower => GetNode(cluster.RunningNodes.First(node => node != Leader.Id));
 
     public void Dispose() => cluster.Dispose();
 
@@ -45,7 +45,7 @@ public sealed class NamedStreamTests : IDisposable
         var import = Leader.ProposeResumable("import", applied => ReadRows((int)applied).ToAsyncEnumerable());
 
         Assert.ThrowsAny<OperationCanceledException>(() => Enumerate(import, pause.Token));
-        Assert.Equal(0, Leader.ReadStale().State.Count);
+        Assert.Equal(0, Leader.LatestState.State.Count);
         Assert.Equal(50, Enumerate(import, CancellationToken.None));
 
         AssertImported();
@@ -161,7 +161,7 @@ public sealed class NamedStreamTests : IDisposable
         Assert.Contains("The oldest one is 'import'", rejection.Reason);
         Assert.Equal(0, Run(Import(Leader)));
 
-        cluster.Await(Follower.ForgetStreamAsync("import"), Second);
+        cluster.Await(Follower.Client.ForgetStreamAsync("import"), Second);
         Assert.Equal(1, Run(other));
     }
 
@@ -173,7 +173,7 @@ public sealed class NamedStreamTests : IDisposable
         {
             Assert.Equal(1, RunStream(name));
             Assert.Equal(RejectionCause.TooManyStreams, GetRejection(() => RunStream($"{name}-extra")).Cause);
-            cluster.Await(Leader.ForgetStreamAsync(name), Second);
+            cluster.Await(Leader.Client.ForgetStreamAsync(name), Second);
         }
 
         int RunStream(string name) => Run(Follower.ProposeResumable(name, _ => Observable.Return(Importer.Ignored)));
@@ -228,14 +228,14 @@ public sealed class NamedStreamTests : IDisposable
         cluster.RunFor(Second);
     }
 
-    private RaftNode<Table, int, int> GetNode(NodeId id) => cluster.GetNode<Table, int, int>(id);
+    private PlainNode<Table, int, int> GetNode(NodeId id) => cluster.GetPlainNode<Table, int, int>(id);
 
     private void SlowDownDisks(TimeSpan delay)
     {
         foreach (var node in cluster.Nodes) cluster.SlowDownStorage(node, delay);
     }
 
-    private IObservable<int> Import(RaftNode<Table, int, int> node) => node.ProposeResumable("import", applied =>
+    private IObservable<int> Import(PlainNode<Table, int, int> node) => node.ProposeResumable("import", applied =>
     {
         starts.Add(applied);
         return Observable.Interval(Millisecond, scheduler).Select(offset => (int)(applied + offset)).TakeWhile(row => row < Rows);
@@ -260,7 +260,7 @@ public sealed class NamedStreamTests : IDisposable
     /// <summary>How many rows were applied, and whether they were 0, 1, 2 and so on.</summary>
     private sealed record Table(int Count, bool IsInOrder);
 
-    private sealed class Importer : JsonStateMachine<Table, int, int>
+    private sealed class Importer : PlainStateMachine<Table, int, int>
     {
         public const int Ignored = -1, Throws = -2;
 

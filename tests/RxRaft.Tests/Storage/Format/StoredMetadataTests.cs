@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.IO;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
@@ -39,11 +40,11 @@ public sealed class StoredMetadataTests : IDisposable
         }, new Bank());
 
         await WaitUntil(state => state.Identity.Info.Cluster != ClusterIdentity.None);
-        var balance = 0L;
+        var (accounts, balance) = (node.GetClient<ImmutableDictionary<string, long>>(), 0L);
         for (var i = 0; i < count; i++)
         {
             await WaitUntil(state => state.Compaction.SnapshotInProgress.IsNone);
-            balance = await node.ProposeAsync(new Deposit(account, 1)).WaitAsync(TestTransport.MaxWait);
+            balance = await accounts.ProposeAsync(new Deposit(account, 1)).WaitAsync(TestTransport.MaxWait);
         }
 
         return (balance, node.State.Identity.Info, node.State.Configuration.Metadata);

@@ -33,7 +33,9 @@ internal static class GeneratedMessages
         (numbers, level, configured, other, usesOther) =>
             new NodeInfo(new(numbers[0]), new(numbers[1]), numbers[2], numbers[3], level, configured, usesOther ? other : configured)
             {
-                Parts = level == 9 ? [] : [new(level < 6 ? PartLevel.Main : "locks", level / 2, level - 1) { IsRequested = usesOther }],
+                StateMachines = level == 9
+                    ? []
+                    : [new(level < 6 ? StateMachineLevel.Main : "locks", level / 2, level - 1) { IsRequested = usesOther }],
                 UpgradeDryRun = (UpgradeDryRunResult)(level % 3),
                 HoldUpgrades = usesOther,
                 ServesLeaseReads = level % 2 == 0,

@@ -58,7 +58,7 @@ public sealed class ClusterOverTcpTests
 
         public Dictionary<NodeId, TestTransport> Transports { get; } = [];
 
-        public Dictionary<NodeId, RaftNode<Arr<string>, string, int>> Nodes { get; } = [];
+        public Dictionary<NodeId, PlainNode<Arr<string>, string, int>> Nodes { get; } = [];
 
         public Task ProposeOnAllNodes(string name, int commandsPerNode) =>
             Task.WhenAll(Nodes.Values.SelectMany(node => Enumerable.Range(0, commandsPerNode)
@@ -83,14 +83,14 @@ public sealed class ClusterOverTcpTests
         private void StartNode(NodeId id)
         {
             if (!storages.TryGetValue(id, out var storage)) storages[id] = storage = new();
-            Nodes[id] = RaftNode.Start(new()
+            Nodes[id] = new(RaftNode.Start(new()
             {
                 Id = id,
                 InitialConfiguration = Configuration,
                 Transport = Transports[id].Transport,
                 Storage = storage,
                 Protocol = ProtocolOptions.Paper,
-            }, ListStateMachine.Instance);
+            }, ListStateMachine.Instance));
         }
 
         private TestTransport StartTransport(NodeId id, int port) =>

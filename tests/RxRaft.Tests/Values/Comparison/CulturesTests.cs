@@ -26,7 +26,7 @@ public sealed class CulturesTests
     [Fact]
     public void Set_of_strings_is_refused_in_a_command_but_not_in_a_result()
     {
-        Assert.Contains("command compares its keys", Start<int, Set<string>, int>(0), StringComparison.Ordinal);
+        Assert.Contains("(command as set).Value compares its keys", Start<int, Set<string>, int>(0), StringComparison.Ordinal);
         Assert.Null(Start<int, int, Set<string>>(0));
     }
 
@@ -121,7 +121,7 @@ public sealed class CulturesTests
 
     /// <returns>The error; null if a node would start.</returns>
     private static string? Start<TState, TCommand, TResult>(TState initial) =>
-        Xunit.Record.Exception(new Constant<TState, TCommand, TResult>(initial).RequireSerializableState)?.Message
+        Xunit.Record.Exception(new ConstantStateMachine<TState, TCommand, TResult>(() => initial).RequireSerializableState)?.Message
             .Replace(" (Parameter 'stateMachine')", "", StringComparison.Ordinal);
 
     private sealed record Box<T>(T Value);
@@ -153,12 +153,5 @@ public sealed class CulturesTests
     private readonly record struct OrdinalKey(string Name) : IComparable<OrdinalKey>
     {
         public int CompareTo(OrdinalKey other) => string.CompareOrdinal(Name, other.Name);
-    }
-
-    private sealed class Constant<TState, TCommand, TResult>(TState initial) : JsonStateMachine<TState, TCommand, TResult>
-    {
-        public override TState InitialState => initial;
-
-        public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context) => (state, default!);
     }
 }

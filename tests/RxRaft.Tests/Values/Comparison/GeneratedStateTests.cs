@@ -120,7 +120,7 @@ public sealed class GeneratedStateTests(ITestOutputHelper output)
         return answers.Aggregate(0U, (hash, answer) => unchecked(hash * 31 + (uint)answer));
     }
 
-    private sealed class Constant<T>(T value) : JsonStateMachine<T, int, int>
+    private sealed class Constant<T>(T value) : PlainStateMachine<T, int, int>
     {
         public override T InitialState => value;
 

@@ -41,7 +41,9 @@ public sealed class MutableTypesTests
 
     [Fact]
     public void Node_does_not_start_with_a_mutable_result() => Assert.Matches(
-        "result has the type List", Assert.Throws<ArgumentException>(() => new RestartableNode().Start(new Reports())).Message);
+        @"\(result as set\) has the type List",
+        Assert.Throws<ArgumentException>(() => new RestartableNode().StartAll(new ConstantStateMachine<int, int, List<int>>(() => 0)))
+            .Message);
 
     private sealed record Holder<T>(T Value);
 
@@ -63,12 +65,5 @@ public sealed class MutableTypesTests
         private int count;
 
         public int Increment() => ++count;
-    }
-
-    private sealed class Reports : JsonStateMachine<int, int, List<int>>
-    {
-        public override int InitialState => 0;
-
-        public override (int State, List<int> Result) Apply(int state, int command, ApplyContext context) => (state, []);
     }
 }

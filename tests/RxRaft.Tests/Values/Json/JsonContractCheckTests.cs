@@ -47,8 +47,9 @@ public sealed class JsonContractCheckTests
 
     [Fact]
     public void Start_names_the_lost_members_of_state_command_and_result() => Assert.Matches(
-        @"^Lossy cannot be replicated as JSON: state\.Count .*; command\.Cents .*; result\.Count ",
-        Assert.Throws<ArgumentException>(new Lossy().RequireSerializableState).Message);
+        @"^Constant\S* cannot be replicated as JSON: state\.Count .*; \(command as set\)\.Value\.Cents .*; \(result as set\)\.Count ",
+        Assert.Throws<ArgumentException>(new ConstantStateMachine<PrivateSetter, Money, PublicField>(() => new()).RequireSerializableState)
+            .Message);
 
     [Fact]
     public void Loss_that_no_declaration_shows_is_found_in_the_value()
@@ -77,14 +78,6 @@ public sealed class JsonContractCheckTests
         public override bool Equals(object? obj) => (obj as Entity)?.Id == Id;
 
         public override int GetHashCode() => Id;
-    }
-
-    private sealed class Lossy : JsonStateMachine<PrivateSetter, Money, PublicField>
-    {
-        public override PrivateSetter InitialState => new();
-
-        public override (PrivateSetter State, PublicField Result) Apply(PrivateSetter state, Money command, ApplyContext context) =>
-            (state, new());
     }
 
     private sealed class PrivateSetter

@@ -13,12 +13,14 @@ public sealed class JsonStateMachineTests
     [Fact]
     public void Values_are_serialized_as_JSON_in_UTF8_and_deserialized_unchanged()
     {
-        var (state, balance) = Bank.Apply(Bank.InitialState, new("ådå", 100), default);
+        ICommand<ImmutableDictionary<string, long>> deposit = new BankExample.Deposit("ada", 100);
+        var (state, balance) = Bank.Apply(Bank.InitialState, deposit, default);
+        state = state.Add("ådå", 100);
 
-        Assert.Equal("""{"Account":"ada","Amount":100}""", Serialize(Bank.CommandSerializer, new("ada", 100)));
-        Assert.Equal("100", Serialize(Bank.ResultSerializer, balance));
-        Assert.Equal(new("ada", -1), RoundTrip(Bank.CommandSerializer, new("ada", -1)));
-        Assert.Equal(100, RoundTrip(Bank.ResultSerializer, 100));
+        Assert.Equal("""{"deposit":{"Account":"ada","Amount":100}}""", Serialize(Bank.CommandSerializer, deposit));
+        Assert.Equal("""{"deposit":100}""", Serialize(Bank.ResultSerializer, balance));
+        Assert.Equal(deposit, RoundTrip(Bank.CommandSerializer, deposit));
+        Assert.Equal(100L, RoundTrip(Bank.ResultSerializer, balance).Value);
         Assert.Equal(state, RoundTrip(Bank.StateSerializer, state));
         Assert.Equal(100, RoundTrip(Bank.StateSerializer, state)["ådå"]);
     }
@@ -35,10 +37,32 @@ public sealed class JsonStateMachineTests
     [Theory]
     [InlineData("")]
     [InlineData("{")]
-    [InlineData("""{"Account":7}""")]
-    [InlineData("""{"Account":"ada","Amount":100} and more""")]
+    [InlineData("{}")]
+    [InlineData("[{}")]
+    [InlineData("""{"deposit"}""")]
+    [InlineData("""{"deposit":}""")]
+    [InlineData("""{"deposit":null}""")]
+    [InlineData("""{"deposit":{"Account":7}}""")]
+    [InlineData("""{"Account":"ada","Amount":100}""")]
+    [InlineData("""{"deposit":{"Account":"ada","Amount":100}""")]
+    [InlineData("""{"deposit":{"Account":"ada","Amount":100},"other":{}}""")]
+    [InlineData("""{"deposit":{"Account":"ada","Amount":100}} and more""")]
     public void Invalid_JSON_or_JSON_of_another_type_is_rejected(string json) =>
-        Assert.Throws<JsonException>(() => Bank.CommandSerializer.Deserialize(Encoding.UTF8.GetBytes(json)));
+        Assert.ThrowsAny<JsonException>(() => Bank.CommandSerializer.Deserialize(Encoding.UTF8.GetBytes(json)));
+
+    [Theory]
+    [InlineData(""" { "deposit" : { "Account": "ada", "Amount": 100 } } """)]
+    [InlineData("""{"deposit": {"Account":"ada","Amount":100} }""")]
+    [InlineData("""{"\u0064eposit":{"Account":"ada","Amount":100}}""")]
+    [InlineData("{\r\n\t\"deposit\":{\"Account\":\"ada\",\"Amount\":100}\r\n}\r\n")]
+    public void Command_of_a_client_in_another_language_may_have_spaces_and_escapes(string json)
+    {
+        var received = Encoding.UTF8.GetBytes(json);
+
+        var logged = PreparedCommand.Create(Bank, Bank.CommandSerializer.Deserialize(received), new(), received).Bytes;
+
+        Assert.Equal("""{"deposit":{"Account":"ada","Amount":100}}""", Encoding.UTF8.GetString(logged.Span));
+    }
 
     [Fact]
     public void Null_is_a_valid_value()

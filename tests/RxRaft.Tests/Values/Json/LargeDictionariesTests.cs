@@ -118,11 +118,11 @@ public sealed class LargeDictionariesTests
     private static List<T> Verify<T>(T state)
     {
         var stateMachine = new Constant<T>(state);
-        new SnapshotVerifier<T, int, int>(stateMachine, long.MaxValue).VerifyInMemory(ReplicatedState.CreateInitial(stateMachine));
+        new SnapshotVerifier<T>(stateMachine, long.MaxValue).VerifyInMemory(ReplicatedState.CreateInitial(stateMachine));
         return stateMachine.Compared[1..];
     }
 
-    private sealed class Constant<T>(T value) : JsonStateMachine<T, int, int>
+    private sealed class Constant<T>(T value) : PlainStateMachine<T, int, int>
     {
         public List<T> Compared { get; } = [];
 

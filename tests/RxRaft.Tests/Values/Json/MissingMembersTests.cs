@@ -75,7 +75,7 @@ public sealed class MissingMembersTests
         });
 
         Assert.Matches("comes before UpgradeState.*context.FeatureLevel", cluster.FindAlarm(AlarmKind.ApplyStopped));
-        Assert.Equal(7, cluster.Start(OldProgram).ReadStale().State.Value);
+        Assert.Equal(7, cluster.Start(OldProgram).LatestState.State.Value);
     }
 
     [Fact]
@@ -98,10 +98,10 @@ public sealed class MissingMembersTests
         {
             Upgrade = state => state with { Audit = [] },
         });
-        Assert.Equal(7, node.ReadStale().State.Value);
+        Assert.Equal(7, node.LatestState.State.Value);
 
         cluster.Await(node.ProposeAsync(new(8)));
-        Assert.Single(node.ReadStale().State.Audit!);
+        Assert.Single(node.LatestState.State.Audit!);
     }
 
     [Theory]
@@ -121,7 +121,7 @@ public sealed class MissingMembersTests
 
         Assert.Matches("cannot read the snapshot.*'Audit'.*nullable.*UpgradeState", cluster.FindAlarm(AlarmKind.ApplyStopped));
         Assert.Equal(LogIndex.Zero, node.LatestState.Index);
-        Assert.Equal(7, cluster.Start(OldProgram).ReadStale().State.Value);
+        Assert.Equal(7, cluster.Start(OldProgram).LatestState.State.Value);
     }
 
     private sealed record Old(int Value);

@@ -5,7 +5,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Google.Protobuf;
 using RxRaft.Wire;
-using Item = RxRaft.FeedItem<RxRaft.Verification.Network.Padded, RxRaft.Verification.Network.Padded, RxRaft.Verification.Network.Padded>;
+using Item = RxRaft.FeedItem<RxRaft.Verification.Network.Padded>;
 
 namespace RxRaft.Verification.Network;
 
@@ -19,18 +19,20 @@ public sealed class ClientArgumentTests
         var (remote, node, filter, argument) = (client.Remote, nodes[0], Counter.Multiples, new Padded(3));
         foreach (var allows in new[] { true, false })
         {
-            Check(remote.ObserveChanges(FeedReplies.Start, allows).Record(), isFiltered: false, FeedReplies.Start, allows);
-            Check(remote.ReadChangesAsync(FeedReplies.Start, allows).Record(), isFiltered: false, FeedReplies.Start, allows);
-            Check(remote.ObserveChanges(filter, argument, FeedReplies.Start, allows).Record(), isFiltered: true, FeedReplies.Start, allows);
-            Check(remote.ReadChangesAsync(filter, argument, FeedReplies.Start, allows).Record(), true, FeedReplies.Start, allows);
+            Check(remote.ObserveFeed(FeedReplies.Start, allows).Record(), isFiltered: false, FeedReplies.Start, allows);
+            Check(remote.Client.ReadFeedAsync(FeedReplies.Start, allows).Record(), isFiltered: false, FeedReplies.Start, allows);
+            Check(
+                remote.Client.ObserveFeed(filter.For(argument), FeedReplies.Start, allows).Record(),
+                isFiltered: true, FeedReplies.Start, allows);
+            Check(remote.Client.ReadFeedAsync(filter.For(argument), FeedReplies.Start, allows).Record(), true, FeedReplies.Start, allows);
         }
 
-        Check(remote.ObserveChanges().Record(), isFiltered: false);
-        Check(remote.ReadChangesAsync().Record(), isFiltered: false);
-        Check(remote.ObserveChanges(filter, argument).Record(), isFiltered: true);
-        Check(remote.ReadChangesAsync(filter, argument).Record(), isFiltered: true);
+        Check(remote.ObserveFeed().Record(), isFiltered: false);
+        Check(remote.Client.ReadFeedAsync().Record(), isFiltered: false);
+        Check(remote.Client.ObserveFeed(filter.For(argument)).Record(), isFiltered: true);
+        Check(remote.Client.ReadFeedAsync(filter.For(argument)).Record(), isFiltered: true);
 
-        var open = remote.ReadChangesAsync().Record();
+        var open = remote.Client.ReadFeedAsync().Record();
         client.Stop();
         world.Check(open.IsCompleted, "Disposal completes subscriptions");
 
@@ -43,7 +45,7 @@ public sealed class ClientArgumentTests
             world.Check(expected.Equals(sent.Subscribe), "A subscription has its arguments");
 
             node.Send(FeedReplies.CreateReset(cause));
-            var reset = new Item.Reset(FeedReplies.Start with { Index = new(9) }, new(9), cause);
+            var reset = new Item.Reset { Position = FeedReplies.Start with { Index = new(9) }, State = new(9), Cause = cause };
             var isRefused = feed.Items.Count == 0 && feed.Error.Says(Item.Reset.CreateError(after, cause).Message);
             world.Check(allowsReset ? feed.Items.SequenceEqual([reset]) : isRefused, "allowReset decides about a reset");
             feed.Unsubscribe();
@@ -62,11 +64,12 @@ public sealed class ClientArgumentTests
             using var cancellation = new CancellationTokenSource();
             var token = cancellation.Token;
             world.Run(50);
-            var feed = remote.ReadChangesAsync(Counter.Multiples, new(1), cancellationToken: token).Record();
+            var feed = remote.Client.ReadFeedAsync(Counter.Multiples.For(new(1)), cancellationToken: token).Record();
             Task[] calls =
             [
-                remote.ProposeAsync(new(1), token), remote.ProposeAsync(new(1), "key", token), remote.ForgetStreamAsync("import", token),
-                remote.ReadAsync(Counter.Divided, new(1), token), remote.ReadStaleAsync(Counter.Divided, new(1), token),
+                remote.ProposeAsync(new(1), token), remote.ProposeAsync(new(1), "key", token),
+                remote.Client.ForgetStreamAsync("import", token),
+                remote.ReadAsync(Counter.Divided.For(new(1)), token), remote.Client.ReadStaleAsync(Counter.Divided.For(new(1)), token),
             ];
             world.Run(cancels ? 100 : 299);
             world.Check(!calls.Any(call => call.IsCompleted), "A request waits for its reply");
@@ -83,9 +86,9 @@ public sealed class ClientArgumentTests
         var (client, nodes) = ScriptedNode.StartGroup(world);
         var (remote, node, query) = (client.Remote, nodes[0], ScriptedClient.CreateQuery(Counter.Divided, 3));
         node.Answer = _ => ScriptedNode.CreateValue(5);
-        var stale = world.Await(remote.ReadStaleAsync(Counter.Divided, new(3)), 20, "A query is answered");
+        var stale = world.Await(remote.Client.ReadStaleAsync(Counter.Divided.For(new(3))), 20, "A query is answered");
         world.Check(stale is ({ Value: 6 }, { Value: 5 }) && query.Equals(node.Requests[^1].ReadStale), "A query has its arguments");
-        var values = remote.Observe(Counter.Divided, new(3)).Record();
+        var values = remote.Observe(Counter.Divided.For(new(3))).Record();
         world.Run(20);
         foreach (var value in new[] { 6, 5 }) node.Send(ScriptedNode.CreateValue(value));
         world.Check(values.Items.Count == 3 && query.Equals(node.Requests[^1].Observe), "An earlier value may return");
@@ -100,7 +103,7 @@ public sealed class ClientArgumentTests
         var (client, nodes) = ScriptedNode.StartGroup(world);
         var (remote, node) = (client.Remote, nodes[0]);
         node.Answer = _ => ScriptedNode.CreateValue(5);
-        var sizes = Enumerable.Range(8_135, 24).Select(padding => remote.ReadAsync(Counter.Divided, new(1, padding))).ToList();
+        var sizes = Enumerable.Range(8_135, 24).Select(padding => remote.ReadAsync(Counter.Divided.For(new(1, padding)))).ToList();
         world.Await(() => sizes.All(call => call.IsCompleted), 200, "A query is answered");
         world.Check(node.Lines[0].Frames.Max(frame => frame.Length) == 8_192, "A request may fill a frame exactly");
     });
@@ -112,8 +115,8 @@ public sealed class ClientArgumentTests
         var (client, nodes) = ScriptedNode.StartGroup(world);
         var (remote, node) = (client.Remote, nodes[0]);
         node.Answer = _ => new() { Value = new() { Value_ = ByteString.CopyFromUtf8("""{"Number":1,"Newer":2}""") } };
-        world.Await(remote.ReadAsync(JsonQueries.Plain, 1), 20, "A client skips unknown members");
-        world.Await(remote.ReadAsync(JsonQueries.Strict, 1), 20, "A client skips unknown members");
+        world.Await(remote.ReadAsync(JsonQueries.Plain.For(1)), 20, "A client skips unknown members");
+        world.Await(remote.ReadAsync(JsonQueries.Strict.For(1)), 20, "A client skips unknown members");
     });
 
     [Fact]
@@ -124,7 +127,8 @@ public sealed class ClientArgumentTests
         Action[] mistakes =
         [
             () => remote.ProposeAsync(null!), () => remote.ProposeAsync(new(1), ""), () => remote.ProposeAsync(new(1), null!),
-            () => remote.ReadAsync(Counter.Divided, null!), () => remote.Observe<int>(null!), () => remote.ObserveChanges(null!, 1),
+            () => remote.ReadAsync(Counter.Divided.For(null!)), () => remote.Observe<int>(null!),
+            () => remote.Client.ObserveFeed(filter: null!),
         ];
         world.Check(mistakes.All(Outcomes.Throws<ArgumentException>), "Wrong arguments are refused");
     });

@@ -39,7 +39,7 @@ public sealed class ClientCallTests
         world.Check(nodes[1].Requests is [{ Read: not null }], "A new route ends a backoff");
         nodes[1].Send(new() { Retry = "" });
         world.Await(() => nodes[1].Requests.Count == 2, 25, "On a young route, a backoff is short");
-        _ = client.Remote.ReadStaleAsync(Counter.Divided, new(1));
+        _ = client.Remote.Client.ReadStaleAsync(Counter.Divided.For(new(1)));
         client.Remote.ProposeInOrder(Observable.Return(new Padded(1))).Record();
         world.Run(20);
         world.Check(nodes[1].Requests.Any(request => request.ReadStale is not null), "A stale read is sent as one");
@@ -54,7 +54,7 @@ public sealed class ClientCallTests
     {
         var (client, nodes) = ScriptedNode.StartGroup(world);
         nodes[0].Answer = ScriptedNode.OpenSession;
-        var forgetting = client.Remote.ForgetStreamAsync("import");
+        var forgetting = client.Remote.Client.ForgetStreamAsync("import");
         world.Await(() => nodes[0].Requests is [.., { ClaimStream: not null }], 5_000, "The first attempt reaches the leader");
 
         nodes[1].Answer = _ => ScriptedNode.CreateRefusal(RejectionCause.InvalidRequest);
@@ -85,7 +85,7 @@ public sealed class ClientCallTests
         world.HasBadInput = true;
         var (client, nodes) = ScriptedNode.StartGroup(world);
         var (node, sessions, identities) = (nodes[0], 0UL, new List<ulong>());
-        client.Remote.CheckClusterIdentity = identity => identities.Add(identity.Value);
+        client.Connection.CheckClusterIdentity<Padded>(identity => identities.Add(identity.Value));
         node.Answer = request => request.OpenSession is null
             ? null
             : new() { Session = new() { Id = ++sessions, ClusterIdentity = ScriptedNode.Identity, LifetimeMs = 4_000 } };
@@ -152,9 +152,10 @@ public sealed class ClientCallTests
         nodes[1].Send(ScriptedNode.CreateRefusal(RejectionCause.QueryFailed));
         world.Check(values.Error.IsRejection(RejectionCause.QueryFailed), "A rejection ends an observation");
         world.HasBadInput = true;
-        world.Check(Try(() => client.Remote.CheckClusterIdentity = _ => { }).IsFail(), "A check of the identity cannot begin late");
-        client.Remote.CheckClusterIdentity = null;
-        (values, var feed) = (client.Remote.States.WithIndex().Record(), client.Remote.ObserveChanges().Record());
+        world.Check(
+            Outcomes.Throws<InvalidOperationException>(() => client.Connection.CheckClusterIdentity<Padded>(_ => { })),
+            "A check of the identity cannot begin late");
+        (values, var feed) = (client.Remote.States.WithIndex().Record(), client.Remote.ObserveFeed().Record());
         world.Run(world.Pick(0, 50));
         client.Stop();
         world.Check(values.IsCompleted && feed.IsCompleted, "Disposal completes subscriptions");

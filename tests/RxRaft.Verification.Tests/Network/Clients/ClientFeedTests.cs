@@ -11,9 +11,9 @@ public sealed class ClientFeedTests
     public void Feed_leaves_a_silent_node_and_keeps_its_position() => Script.Play(world =>
     {
         var ((client, nodes), limit, checks) = (ScriptedNode.StartGroup(world), 1_000 + world.Plan.Silence, 0);
-        client.Remote.CheckClusterIdentity = _ => checks++;
+        client.Connection.CheckClusterIdentity<Padded>(_ => checks++);
         world.Sockets.PartialProbability = 0;       // a partial frame counts as a full link
-        var feed = client.Remote.ObserveChanges(Start).Record();
+        var feed = client.Remote.ObserveFeed(Start).Record();
         world.Run(world.Draw(50, 900));
         nodes[0].Send(new() { Fragment = new() });
         nodes[0].Send(CreateMark(6));
@@ -26,7 +26,7 @@ public sealed class ClientFeedTests
         nodes[1].Lines[0].Socket.Dispose();
         world.Await(() => nodes[2].Requests.Count == 1, world.Plan.RoundTrip, "A feed leaves a lost node at once");
         nodes[2].Send(CreateReset(ResetCause.Upgrade));
-        world.Check(feed.Items is [_, FeedItem<Padded, Padded, Padded>.Reset] && checks == 2, "An incomplete message is dropped");
+        world.Check(feed.Items is [_, FeedItem<Padded>.Reset] && checks == 2, "An incomplete message is dropped");
         nodes[2].Send(new() { Retry = "" });
         world.Check(nodes[0].Requests.Count == 2, "After a message, a new round begins");
         nodes[0].Announce(2, 1);
@@ -41,7 +41,7 @@ public sealed class ClientFeedTests
     {
         var (client, nodes) = ScriptedNode.StartGroup(world);
         using var cancellation = new CancellationTokenSource();
-        var items = client.Remote.ReadChangesAsync(Start, cancellationToken: cancellation.Token).GetAsyncEnumerator();
+        var items = client.Remote.Client.ReadFeedAsync(Start, cancellationToken: cancellation.Token).GetAsyncEnumerator();
         var next = items.MoveNextAsync().AsTask();
         world.Run(50);
         for (var i = 1; i <= 8; i++)
@@ -58,7 +58,7 @@ public sealed class ClientFeedTests
         nodes[1].Announce(2, 2);
         world.Check(nodes[1].Requests.Count == 0, "A subscriber with unread messages gets no more");
         world.Await(items.MoveNextAsync().AsTask(), 1, "Unread messages stay");
-        world.Check(items.Current is FeedItem<Padded, Padded, Padded>.Reset, "A mark that has waited is skipped");
+        world.Check(items.Current is FeedItem<Padded>.Reset, "A mark that has waited is skipped");
         world.Await(() => nodes[1].Requests.Count == 1, world.Plan.RoundTrip, "A feed continues when all is read");
         if (world.Pick(false, true))
         {
@@ -84,27 +84,27 @@ public sealed class ClientFeedTests
             node.Status.Members[(ulong)node.Number] = $"{node.Address}";
         }
 
-        var feed = client.Remote.ObserveChanges(Start).Record();
+        var feed = client.Remote.ObserveFeed(Start).Record();
         world.Await(() => feed.Items.Count == 1, 4 * world.Plan.RoundTrip, "A reset comes if no node has the commands");
         world.Check(nodes.Select(node => node.Requests.Count).SequenceEqual([2, 1, 1]), "All nodes are asked before the best one resets");
         feed.Unsubscribe();
-        feed = client.Remote.ObserveChanges(Start, allowReset: false).Record();
+        feed = client.Remote.ObserveFeed(Start, allowReset: false).Record();
         world.Await(() => feed.Error.IsRejection(RejectionCause.ResetRequired), 100, "A subscriber may refuse resets");
         world.Check(nodes[0].Requests.Count == 3, "A refused state is not sent");
         _ = new ScriptedNode(world, 4) { IsMute = true };
         var patient = new CounterClient(world, 21, [1, 4]);
-        feed = patient.Remote.ObserveChanges(Start).Record();
+        feed = patient.Remote.ObserveFeed(Start).Record();
         world.Await(() => feed.Items.Count == 1, 5_000, 5_300, "A reset waits for the first attempt at each address");
         patient.Stop();
         System.Array.ForEach(nodes, node => node.Announce(1, 0));
-        feed = client.Remote.ObserveChanges(Start).Record();
+        feed = client.Remote.ObserveFeed(Start).Record();
         world.Run(2_000);
         world.Check(feed.Items.Count == 0, "There is no reset without a leader");
         world.CheckRange(nodes[2].Requests.Count - 2, 10, 21, "Rounds back off");
         nodes[0].Announce(1, 1);
         world.Await(() => feed.Items.Count == 1, 4 * world.Plan.RoundTrip, "A new route ends a backoff");
         nodes[0].Answer = _ => CreateReset(ResetCause.Start);
-        feed = client.Remote.ObserveChanges(allowReset: false).Record();
+        feed = client.Remote.ObserveFeed(allowReset: false).Record();
         world.Run(50);
         nodes[0].Send(CreateReset(ResetCause.Upgrade));
         world.Check(feed.Items.Count == 1 && feed.Error.IsRejection(RejectionCause.ResetRequired), "Only the first state is no reset");
@@ -116,12 +116,12 @@ public sealed class ClientFeedTests
         var (client, nodes) = ScriptedNode.StartGroup(world);
         var full = ScriptedNode.CreateRefusal(RejectionCause.TooManySubscribers);
         System.Array.ForEach(nodes, node => node.Answer = _ => full);
-        var feed = client.Remote.ObserveChanges(Start).Record();
+        var feed = client.Remote.ObserveFeed(Start).Record();
         world.Await(() => feed.Error.IsRejection(RejectionCause.TooManySubscribers), 50, "A new feed fails if all nodes are full");
         _ = new ScriptedNode(world, 4) { IsMute = true };
-        var early = new CounterClient(world, 21, [1, 4]).Remote.ObserveChanges(Start).Record();
+        var early = new CounterClient(world, 21, [1, 4]).Remote.ObserveFeed(Start).Record();
         nodes[2].Answer = _ => new() { Retry = "" };
-        feed = client.Remote.ObserveChanges(Start).Record();
+        feed = client.Remote.ObserveFeed(Start).Record();
         world.Run(800);
         nodes[2].Answer = _ => CreateMark(6);
         world.Await(() => feed.Items.Count == 1, 300, "A feed finds the node that has room");
@@ -132,7 +132,7 @@ public sealed class ClientFeedTests
         world.Run(500);
         world.Check(feed.Error is null && early.Error is null, "A feed waits for room if it was served, or a node is missing");
         client.Process.Shortage = "no thread is left";
-        feed = client.Remote.ObserveChanges().Record();
+        feed = client.Remote.ObserveFeed().Record();
         world.Await(() => feed.Error.IsRejection(RejectionCause.TooManySubscribers), 0.1, "A process at its limit takes no subscriber");
     });
 }

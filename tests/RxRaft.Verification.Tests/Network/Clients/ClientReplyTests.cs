@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 using Google.Protobuf;
 using RxRaft.Wire;
 using Cause = RxRaft.Transport.ConnectionRejectionReason;
-using Item = RxRaft.FeedItem<RxRaft.Verification.Network.Padded, RxRaft.Verification.Network.Padded, RxRaft.Verification.Network.Padded>;
+using Item = RxRaft.FeedItem<RxRaft.Verification.Network.Padded>;
 
 namespace RxRaft.Verification.Network;
 
@@ -18,13 +18,13 @@ public sealed class ClientReplyTests
         world.HasBadInput = true;
         var (client, nodes) = ScriptedNode.StartGroup(world, timeout: 300);
         var (remote, node) = (client.Remote, nodes[0]);
-        remote.CheckClusterIdentity = _ => { };
+        client.Connection.CheckClusterIdentity<Padded>(_ => { });
         var failure = Ask(client.Propose(), new() { Failed = new() { ExceptionType = "type", Message = "why" } });
         world.Check(failure is CommandFailedException { ExceptionType: "type" } && failure.Says("why"), "A failure has its reason");
         foreach (var reply in new Reply[] { new() { ResultLost = "why" }, new() { Rejected = new() { Reason = "why" } } })
             world.Check(Ask(client.Propose(), reply).Says("why"), "A failure has its reason");
         world.Check(Ask(client.Propose(), ScriptedNode.CreateRefusal((RejectionCause)999)).IsRejection(0), "An unknown cause is 0");
-        var newer = new CounterClient(world, 21, [1], version: new((_, _) => { }) { MaxFeatureLevel = 3 });
+        var newer = new CounterClient(world, 21, [1], version: new((_, _) => { }) { MaxLevel = 3 });
         world.Run(50);
         Ask(newer.Remote.ProposeAsync(new(Counter.NeedsLevel2)), ScriptedNode.CreateValue(1));
         world.Check(node.Requests[^1].Command is { FeatureLevel: 2, Key: null }, "A command has its level");
@@ -33,7 +33,8 @@ public sealed class ClientReplyTests
         Reply[] misfits =
             [new() { Session = new() }, new() { AppliedCount = 1 }, new() { SessionExpired = new() }, new() { ResultLost = "" }];
         world.Check(misfits.All(reply => Ask(remote.ReadStateAsync(), reply).Says("does not know")), "A reply must fit its request");
-        world.Check(Ask(remote.ForgetStreamAsync("a"), ScriptedNode.CreateValue(1)).Says("does not know"), "A reply must fit its request");
+        world.Check(
+            Ask(remote.Client.ForgetStreamAsync("a"), ScriptedNode.CreateValue(1)).Says("does not know"), "A reply must fit its request");
 
         foreach (var reply in new Reply[] { new() { Retry = "why" }, new() { Unknown = "why" } })
         {
@@ -49,10 +50,10 @@ public sealed class ClientReplyTests
         world.Check(failure.Says("has not answered") && !failure.Says("10.0.0"), "A timeout names no former cause");
 
         var foreign = new IOException("The identity is meant to be wrong");
-        remote.CheckClusterIdentity = identity => throw (identity.Value == ScriptedNode.Identity ? foreign : new());
+        client.Connection.CheckClusterIdentity<Padded>(identity => throw (identity.Value == ScriptedNode.Identity ? foreign : new()));
         world.Check(Ask(remote.ReadStateAsync(), ScriptedNode.CreateValue(1)) == foreign, "A check of the identity fails a call");
         node.Answer = request => request.Subscribe is null ? ScriptedNode.CreateValue(1) : FeedReplies.CreateMark(1);
-        var (values, feed) = (remote.States.Record(), remote.ObserveChanges().Record());
+        var (values, feed) = (remote.States.Record(), remote.ObserveFeed().Record());
         world.Await(() => values.Error == foreign && feed.Error == foreign, 20, "A check of the identity fails a subscription");
 
         node.Lines[0].Send([.. BitConverter.GetBytes(8_181L), 61, 0, 0, 0]);
@@ -118,7 +119,8 @@ public sealed class ClientReplyTests
         world.Check(Read(CreateChange(ByteString.Empty, good)).Error.IsRejection(RejectionCause.QueryFailed), "A feed skips no command");
         world.Check(nodes[0].Cancelled.Count == 3, "No subscription leaks");
         var feed = Read(CreateChange(good, ByteString.Empty));
-        world.Check(feed.Items is [Item.Applied { HasResult: false, Command.Value: 4 }], "An unreadable result is missing");
+        world.Check(
+            feed.Items is [Item.Applied { HasResult: false, Command: Plain<Padded>({ Value: 4 }) }], "An unreadable result is missing");
         world.Check(feed.Items[0].Position == FeedReplies.Start with { Index = new(7) }, "Each command has its own position");
         var (second, third) = (Read(CreateChange(good, good)), Read(CreateChange(good, good)));
         world.Check(second.Items is [Item.Applied { HasResult: true }], "A single subscription keeps no items");
@@ -127,7 +129,7 @@ public sealed class ClientReplyTests
         Recorder<Item> Read(Reply reply)
         {
             nodes[0].Answer = _ => reply;
-            var items = client.Remote.ObserveChanges().Record();
+            var items = client.Remote.ObserveFeed().Record();
             world.Run(30);
             return items;
         }
@@ -139,7 +141,7 @@ public sealed class ClientReplyTests
         world.Sockets.PartialProbability = 0;
         var ((client, nodes), limit) = (ScriptedNode.StartGroup(world), 1_000 + world.Plan.Silence);
         using var cancellation = new CancellationTokenSource();
-        var items = client.Remote.ReadChangesAsync(FeedReplies.Start).GetAsyncEnumerator(cancellation.Token);
+        var items = client.Remote.Client.ReadFeedAsync(FeedReplies.Start).GetAsyncEnumerator(cancellation.Token);
         _ = items.MoveNextAsync().AsTask();
         world.Await(() => nodes[1].Requests.Count == 1, limit, limit + 5, "A feed leaves a node that never answers");
         foreach (var index in new ulong[] { 5, 6, 7 })
@@ -186,9 +188,9 @@ public sealed class ClientReplyTests
         nodes[1].Answer = _ => new() { ResetRequired = 1 };
         nodes[2].Answer = request => request.Subscribe.AcceptsReset ? null : new() { ResetRequired = 2 };
         nodes[1].Announce(1, 0);
-        var feed = client.Remote.ObserveChanges(FeedReplies.Start, allowReset: false).Record();
+        var feed = client.Remote.ObserveFeed(FeedReplies.Start, allowReset: false).Record();
         world.Await(() => feed.Error.Says("history"), 50, "The best node that offers a reset names its cause");
-        client.Remote.ObserveChanges(FeedReplies.Start).Record();
+        client.Remote.ObserveFeed(FeedReplies.Start).Record();
         world.Run(50);
         world.Check(nodes[2].Requests[^1].Subscribe.AcceptsReset, "The best node that offers a reset sends it");
         nodes[0].Answer = _ => null;
@@ -207,7 +209,7 @@ public sealed class ClientReplyTests
         nodes[1].Requests.Clear();
         var second = new CounterClient(world, 21, [2, 4]);
         world.Await(() => second.Node == 2, 1_100, "A new client waits for a majority of its addresses only for a second");
-        second.Remote.ObserveChanges().Record();
+        second.Remote.ObserveFeed().Record();
         world.Await(() => nodes[1].Requests.Count == 3, 1_000, "Only a reset waits for a missing node");
     });
 
@@ -215,7 +217,7 @@ public sealed class ClientReplyTests
     public void Each_new_problem_is_reported_while_subscriptions_wait() => Script.Play(world =>
     {
         var client = new CounterClient(world, 20, [1, 1]);
-        var feed = client.Remote.ObserveChanges().Record();
+        var feed = client.Remote.ObserveFeed().Record();
         world.Run(100);
         var node = new ScriptedNode(world, 1) { Rejection = Cause.NodeStarting };
         world.Await(() => client.Changes.Count == 2, 400, "Another problem is reported");
@@ -236,7 +238,7 @@ public sealed class ClientReplyTests
         var reply = FeedReplies.CreateMark(8);
         byte[] header = [.. BitConverter.GetBytes(7L), .. BitConverter.GetBytes(command.Length), .. BitConverter.GetBytes(result.Length)];
         reply.Fragment.Message.Changes = new();
-        reply.Fragment.Data = ByteString.CopyFrom([.. header, 0, .. command, .. result]);
+        reply.Fragment.Data = ByteString.CopyFrom([.. header, 0, .. BitConverter.GetBytes(0L), .. command, .. result]);
         return reply;
     }
 }

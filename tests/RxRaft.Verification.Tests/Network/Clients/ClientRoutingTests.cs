@@ -160,7 +160,7 @@ public sealed class ClientRoutingTests
         _ = new ScriptedNode(world, 2) { Rejection = Cause.ClientNotServed };
         var last = new ScriptedNode(world, 3) { Rejection = world.Pick(Cause.NodeStarting, Cause.TooManyClients) };
         var client = new CounterClient(world, 21, [2, 3]);
-        var (feed, values) = (client.Remote.ObserveChanges().Record(), client.Remote.States.Record());
+        var (feed, values) = (client.Remote.ObserveFeed().Record(), client.Remote.States.Record());
         world.Run(1_000);
         world.Check(feed.Error is null && values.Error is null, "Subscriptions wait while a node may still serve");
         last.Rejection = Cause.ClientNotServed;
@@ -208,7 +208,7 @@ public sealed class ClientRoutingTests
         balancer.Targets = [new ScriptedNode(world, 4) { IsMute = true }.Address];
         second.Answer = _ => ScriptedNode.CreateRefusal(RejectionCause.TooManySubscribers);
         world.Run(plan.Silence / 2);
-        var feed = client.Remote.ObserveChanges().Record();
+        var feed = client.Remote.ObserveFeed().Record();
         world.Await(() => feed.Error is not null, 50, "A feed does not wait for a probe");
     });
 }

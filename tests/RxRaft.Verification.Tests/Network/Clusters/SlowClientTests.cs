@@ -28,12 +28,12 @@ public sealed class SlowClientTests
         var cluster = new Cluster(world, 1) { StatePadding = 33_000 }.Start();
         var client = new CounterClient(world, 20, [1]);
         var feeds = Enumerable.Range(0, 12).Select(_ => new FeedAudit(cluster, client)).ToList();
-        var (first, second) = (client.Remote.ObserveChanges().Record(), client.Remote.ObserveChanges().Record());
+        var (first, second) = (client.Remote.ObserveFeed().Record(), client.Remote.ObserveFeed().Record());
         world.Run(300);
         world.Await(client.Propose(), 500, "A command completes");
         world.Await(() => feeds.All(feed => feed.IsCurrent), 500, "Feeds become current");
         world.Run(20);
-        var items = first.Items.Concat(second.Items).OfType<FeedItem<Padded, Padded, Padded>.Applied>().ToList();
+        var items = first.Items.Concat(second.Items).OfType<FeedItem<Padded>.Applied>().ToList();
         world.Check(items is [var one, var other] && ReferenceEquals(one, other), "Subscriptions share their items");
         first.Unsubscribe();
         second.Unsubscribe();
@@ -41,8 +41,8 @@ public sealed class SlowClientTests
         cluster.Leader.PathTo(client).BytesPerSecond = 1_000_000;
         cluster.Propose(3, padding: 33_000);
         CheckQuick(client.Propose());
-        CheckQuick(client.Remote.ReadAsync(Counter.Divided, new(1)));
-        var values = client.Remote.Observe(Counter.Divided, new(1)).Record();
+        CheckQuick(client.Remote.ReadAsync(Counter.Divided.For(new(1))));
+        var values = client.Remote.Observe(Counter.Divided.For(new(1))).Record();
         world.Await(() => values.Items.Count > 0, 130, "A full lane delays another by one batch");
         world.Await(() => feeds.All(feed => feed.IsCurrent), 1_500, "Feeds become current");
         for (var i = 0; i < 16; i++) _ = client.Remote.ReadStateAsync();

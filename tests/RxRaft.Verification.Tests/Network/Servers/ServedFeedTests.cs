@@ -12,16 +12,16 @@ public sealed class ServedFeedTests
     {
         world.HasBadInput = true;
         var limits = world.Pick(false, true) ? Cluster.UseSmallFrames(world) : Limits.Default;
-        var cluster = new Cluster(world, 1) { Limits = limits, ResultPadding = 32_727 }.Start();
+        var cluster = new Cluster(world, 1) { Limits = limits, ResultPadding = 32_719 }.Start();
         var (server, client) = (cluster.Leader, new ScriptedClient(cluster.Leader));
         var start = Read(after: null, step: 1)[0].Position;
 
-        // A record has 41 bytes besides the padding. So the first two fill a message exactly, and the next two exceed it.
+        // A record has 49 bytes besides the padding. So the first two fill a message exactly, and the next two exceed it.
         foreach (var padding in new[] { 0, 0, 0, 1, 0, 39_000 }) cluster.Propose(1, padding);
         world.Check(Read(start, 1).Where(each => each.Values.Count > 0).ToList() is [(_, [_, _]), (_, [_]), ..], "64 KiB fit");
 
         // This result is longer than a message, or is lost.
-        var node = (RaftNode<Padded, Padded, Padded>)server.Node;
+        var node = new PlainNode<Padded, Padded, Padded>(server.Node);
         world.Await(node.ProposeAsync(new(Counter.HasLongResult)), 100, "The leader applies commands");
         cluster.Propose(3);
         foreach (var step in new[] { 1, world.Pick(2, 7) })
@@ -81,7 +81,7 @@ public sealed class ServedFeedTests
     public void Filter_that_throws_ends_only_its_feed_and_skipped_commands_cost_no_message() => Script.Play(world =>
     {
         world.HasBadInput = true;
-        var filter = new FeedFilter<Padded, Padded, Padded, Padded>("none", (state, by) => new(state.Value / by.Value), (_, _, _) => false)
+        var filter = new FeedFilter<Padded, Padded>("none", (state, by) => new(state.Value / by.Value), (_, _, _) => false)
         {
             ArgumentSerializer = Counter.Plain,
         };

@@ -95,9 +95,9 @@ public sealed class ServedLimitTests
             world.Await(() => cluster.Order.Count > applied, world.Plan.RoundTrip, "A command starts at once, whatever follows it");
         }
 
-        var ofPart = client.CreateCommand();
-        ofPart.Command.Session.Id = SessionId.Create(partNumber: 1, new(ofPart.Command.Session.Id)).Value;
-        world.Check(client.Call(ofPart).SessionExpired is not null, "A command needs a session of its own state machine");
+        var ofOther = client.CreateCommand();
+        ofOther.Command.Session.Id = SessionId.Create(machineNumber: 1, new(ofOther.Command.Session.Id)).Value;
+        world.Check(client.Call(ofOther).SessionExpired is not null, "A command needs a session of its own state machine");
 
         var (feed, foreign) = (new Request { Subscribe = new() { Credit = 9 } }, client.CreateCommand());
         foreign.Command.Session.ClusterIdentity++;
@@ -148,7 +148,7 @@ public sealed class ServedLimitTests
     {
         var cluster = new Cluster(world, 1).Start();
         var client = new ScriptedClient(cluster.Leader);
-        var versions = new Counter((_, _) => { }) { MinFeatureLevel = 2, MaxFeatureLevel = 3 };
+        var versions = new Counter((_, _) => { }) { MinLevel = 2, MaxLevel = 3 };
         _ = new CounterClient(world, 20, [1], version: versions);
         var odd = new Proto.ClientVersion { Application = "é ~!", LibraryVersion = "1\t", MinFeatureLevel = -1, MaxFeatureLevel = -1 };
         foreach (var version in new[] { odd, odd, null })
@@ -159,7 +159,8 @@ public sealed class ServedLimitTests
         var counts = clients.CountVersions();
         world.Check(counts[shipped] == 1 && counts[new("é_~!", "unknown", "1_", 0, 0)] == 2, "Operators see the versions");
         world.Check(
-            counts[ClientVersion.Unknown] == 1 && clients.FindRejection(PartLevel.Main, shipped) is not null, "Operators see the versions");
+            counts[ClientVersion.Unknown] == 1 && clients.FindRejection(StateMachineLevel.Main, shipped) is not null,
+            "Operators see the versions");
     });
 
     [Fact]
@@ -167,7 +168,7 @@ public sealed class ServedLimitTests
     {
         var cluster = new Cluster(world, 1).Start();
         world.HasBadInput = true;
-        var node = (RaftNode<Padded, Padded, Padded>)cluster.Leader.Node;
+        var node = cluster.Leader.Node;
         var other = new Peer(world, 5, []).Transport;
         world.Check(Outcomes.Throws<ArgumentException>(() => node.ServeClients(other)), "A node serves only at its own transport");
     });
@@ -210,7 +211,7 @@ public sealed class ServedLimitTests
 
         RaftNode StartNode(TcpTransport transport, RaftNodeOptions options)
         {
-            var next = new Counter((_, _) => { }) { MaxFeatureLevel = 3, MinClientFeatureLevel = required };
+            var next = new Counter((_, _) => { }) { MaxLevel = 3, MinClientLevel = required };
             var node = RaftNode.Run(options, options.Id.Value == oldNode ? Counter.Plain : next);
             node.ServeClients(transport);
             return node;

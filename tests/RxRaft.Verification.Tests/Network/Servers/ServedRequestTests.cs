@@ -171,7 +171,7 @@ public sealed class ServedRequestTests
         new Cluster(world, 1).Start();
         var remote = new CounterClient(world, 20, [1]).Remote;
         world.Check(RunStream() == 0 && RunStream() == 3, "A named stream continues");
-        _ = remote.ForgetStreamAsync("import");
+        _ = remote.Client.ForgetStreamAsync("import");
         world.Run(100);
         world.Check(RunStream() == 0, "A named stream can be forgotten");
 
@@ -216,7 +216,7 @@ public sealed class ServedRequestTests
                 CreateQueries().All(query => client.Call(query).Rejected is null), "A client of the right level, or none, is served");
         var call = new CounterClient(world, 20, [1]).Propose();
         world.Await(() => call.GetError().IsRejection(RejectionCause.ClientTooOld), 200, "A client tells its levels");
-        var newer = new CounterClient(world, 21, [1], version: new((_, _) => { }) { MaxFeatureLevel = 3 });
+        var newer = new CounterClient(world, 21, [1], version: new((_, _) => { }) { MaxLevel = 3 });
         world.Await(newer.Remote.ProposeAsync(new(Counter.NeedsLevel2)), 200, "A newer client is served");
         world.Await(newer.Remote.ReadStateAsync(), 200, "A newer client is served");
 

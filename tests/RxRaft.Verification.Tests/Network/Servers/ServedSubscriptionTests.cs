@@ -106,7 +106,7 @@ public sealed class ServedSubscriptionTests
     [Fact]
     public void Slow_filter_or_query_does_not_silence_a_connection() => Script.Play(world =>
     {
-        var filter = new FeedFilter<Padded, Padded, Padded, Padded>("none", (state, _) => state, (_, _, _) => Work() is null)
+        var filter = new FeedFilter<Padded, Padded>("none", (state, _) => state, (_, _, _) => Work() is null)
         {
             ArgumentSerializer = Counter.Plain,
         };
@@ -163,7 +163,7 @@ public sealed class ServedSubscriptionTests
     {
         UseFastSockets(world);
         var copies = 0;
-        var filter = new FeedFilter<Padded, Padded, Padded, Padded>("large", (_, _) => new(++copies, 8 << 20), (_, _, _) => true)
+        var filter = new FeedFilter<Padded, Padded>("large", (_, _) => new(++copies, 8 << 20), (_, _, _) => true)
         {
             ArgumentSerializer = Counter.Plain,
         };
@@ -186,7 +186,7 @@ public sealed class ServedSubscriptionTests
     {
         UseFastSockets(world);
         var state = new Padded(1) { SpareBytes = 4 << 20 };
-        var filter = new FeedFilter<Padded, Padded, Padded, Padded>("spare", (_, _) => state, (_, _, _) => true)
+        var filter = new FeedFilter<Padded, Padded>("spare", (_, _) => state, (_, _, _) => true)
         {
             ArgumentSerializer = Counter.Plain,
         };

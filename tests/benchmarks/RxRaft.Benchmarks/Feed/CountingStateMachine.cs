@@ -3,18 +3,20 @@ using System.Buffers.Binary;
 
 namespace RxRaft.Benchmarks;
 
-/// <summary>Counts the commands, and returns the count. Ignores their content.</summary>
-internal sealed class CountingStateMachine : IStateMachine<long, ReadOnlyMemory<byte>, long>
+/// <summary>Counts itself, and returns the count. Its content is ignored.</summary>
+[RaftCommand("count")]
+internal sealed record Count(ReadOnlyMemory<byte> Content) : ICommand<long, long>
 {
-    public long InitialState => 0;
+    public (long State, long Result) Apply(long state, ApplyContext context) => (state + 1, state + 1);
+}
 
-    public ISerializer<long> StateSerializer { get; } = new NumberSerializer();
+/// <summary>Counts its commands, which are raw bytes.</summary>
+internal sealed class CountingStateMachine : RaftStateMachine<long>
+{
+    public override long InitialState => 0;
 
-    public ISerializer<ReadOnlyMemory<byte>> CommandSerializer { get; } = new BytesSerializer();
-
-    public ISerializer<long> ResultSerializer { get; } = new NumberSerializer();
-
-    public (long State, long Result) Apply(long state, ReadOnlyMemory<byte> command, ApplyContext context) => (state + 1, state + 1);
+    protected override ISerializer<T>? CreateSerializer<T>() =>
+        new NumberSerializer() as ISerializer<T> ?? new BytesSerializer() as ISerializer<T>;
 
     private sealed class NumberSerializer : ISerializer<long>
     {
@@ -27,10 +29,10 @@ internal sealed class CountingStateMachine : IStateMachine<long, ReadOnlyMemory<
         public long Deserialize(ReadOnlyMemory<byte> bytes) => BinaryPrimitives.ReadInt64LittleEndian(bytes.Span);
     }
 
-    private sealed class BytesSerializer : ISerializer<ReadOnlyMemory<byte>>
+    private sealed class BytesSerializer : ISerializer<Count>
     {
-        public void Serialize(ReadOnlyMemory<byte> value, IBufferWriter<byte> writer) => writer.Write(value.Span);
+        public void Serialize(Count value, IBufferWriter<byte> writer) => writer.Write(value.Content.Span);
 
-        public ReadOnlyMemory<byte> Deserialize(ReadOnlyMemory<byte> bytes) => bytes;
+        public Count Deserialize(ReadOnlyMemory<byte> bytes) => new(bytes);
     }
 }

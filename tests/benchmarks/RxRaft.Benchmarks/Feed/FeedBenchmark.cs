@@ -5,7 +5,7 @@ using System.Reactive.Disposables;
 using System.Threading;
 using System.Threading.Tasks;
 using static RxRaft.Benchmarks.CommandOptions;
-using Item = RxRaft.FeedItem<long, System.ReadOnlyMemory<byte>, long>;
+using Item = RxRaft.FeedItem<long>;
 
 namespace RxRaft.Benchmarks;
 
@@ -21,7 +21,7 @@ internal static class FeedBenchmark
     private const int WarmUpRounds = 16;
 
     /// <summary>As long as the key and the value of etcd's commands.</summary>
-    private static readonly ReadOnlyMemory<byte> Command = new byte[16 + 64];
+    private static readonly Count Command = new(new byte[16 + 64]);
 
     private static readonly Cli.Option<int?> RoundsOption = CreateNumber<int>("--reps", "Number of samples against etcd (5).");
     private static readonly Cli.Option<bool> OursOption = CreateFlag("--ours", "Without etcd.");
@@ -31,16 +31,17 @@ internal static class FeedBenchmark
 
     private static async Task CompareAsync(int rounds, bool withEtcd)
     {
-        await using var cluster = new HostedCluster<long, ReadOnlyMemory<byte>, long>(new CountingStateMachine());
+        await using var cluster = new HostedCluster<long>(new CountingStateMachine());
         await cluster.StartAll();
         using var etcd = withEtcd ? await EtcdCluster.StartAsync() : null;
-        var clients = Enumerable.Range(0, Connections).Select(_ => cluster.Connect()).ToList();
+        var connections = Enumerable.Range(0, Connections).Select(_ => cluster.Connect()).ToList();
+        var clients = connections.ConvertAll(connection => connection.GetClient<long>());
         var samples = new List<(double Ours, double Etcd)>();
         for (var round = -WarmUpRounds; round < rounds; round++)
         {
             var subscribers = Enumerable.Range(0, Subscriptions).Select(_ => new Subscriber()).ToList();
             using var subscriptions = new CompositeDisposable(
-                subscribers.Select((subscriber, i) => clients[i % Connections].ObserveChanges(allowReset: false).Subscribe(subscriber)));
+                subscribers.Select((subscriber, i) => clients[i % Connections].ObserveFeed(allowReset: false).Subscribe(subscriber)));
             await Task.WhenAll(subscribers.Select(subscriber => subscriber.Started));
 
             var (watch, next) = (Stopwatch.StartNew(), 0);
@@ -56,7 +57,7 @@ internal static class FeedBenchmark
             if (round >= 0) samples.Add((ours, theirs));
         }
 
-        foreach (var client in clients) await client.DisposeAsync();
+        foreach (var connection in connections) await connection.DisposeAsync();
         Console.WriteLine(Markdown.FormatTable(
             ["", "RxRaft", "etcd"],
             [["deliveries per second", $"{samples.Median(pair => pair.Ours):N0}", $"{samples.Median(pair => pair.Etcd):N0}"]]));
@@ -83,7 +84,7 @@ internal static class FeedBenchmark
         {
             if (value is Item.Reset reset) first = reset.State;
             else if (value is not Item.Applied applied) started.TrySetResult();
-            else if (applied.Result != first + Interlocked.Increment(ref count)) OnError(new InvalidOperationException("A gap"));
+            else if ((long)applied.Result! != first + Interlocked.Increment(ref count)) OnError(new InvalidOperationException("A gap"));
             else if (count >= Volatile.Read(ref expectedCount)) complete.TrySetResult();
         }
 

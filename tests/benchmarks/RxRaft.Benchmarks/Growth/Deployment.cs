@@ -33,9 +33,11 @@ internal abstract class Deployment(int replicaCount) : IAsyncDisposable
     {
         Servers.StartNodes();
         await Servers.WaitForLeaderAsync();
-        await using var bank = RaftClient.Connect(new() { Cluster = "service", Addresses = Servers.Addresses }, new Bank());
+        await using var remote = RaftClient.Connect(new() { Cluster = "service", Addresses = Servers.Addresses }, new Bank());
+        var bank = remote.GetClient<Accounts>();
         var callers = new ParallelOptions { MaxDegreeOfParallelism = 16 };
-        await Parallel.ForAsync(0, WarmUpCommands, callers, async (account, stop) => await bank.ProposeAsync(new($"a{account}", 1), stop));
+        await Parallel.ForAsync(
+            0, WarmUpCommands, callers, async (account, stop) => await bank.ProposeAsync(new Deposit($"a{account}", 1), stop));
     }
 
     public Task StartReplicasAsync() => Task.WhenAll(Enumerable.Range(0, replicaCount).Select(StartReplicaAsync));
@@ -62,7 +64,7 @@ internal abstract class Deployment(int replicaCount) : IAsyncDisposable
 
     protected Replica GetReplica(int index) => replicas[index];
 
-    protected abstract void Register(RaftClusterBuilder raft);
+    protected abstract void Register(RaftBuilder raft);
 
     /// <summary>Gives a new replica its work, and waits until the cluster has accepted that.</summary>
     protected abstract Task BeginWorkAsync(int index);

@@ -36,7 +36,7 @@ internal sealed class FailingDeployment() : Deployment(replicaCount: 3)
 
     public override Task WaitForAllWorkAsync() => WaitAsync(() => running == MemberDeployment.Partitions);
 
-    protected override void Register(RaftClusterBuilder raft) => raft.AddWorkers();
+    protected override void Register(RaftBuilder raft) => raft.AddWorkers();
 
     protected override Task BeginWorkAsync(int index)
     {
@@ -47,12 +47,13 @@ internal sealed class FailingDeployment() : Deployment(replicaCount: 3)
     /// <returns>Their latencies in milliseconds, sorted.</returns>
     private async Task<List<double>> MeasureCommandsAsync()
     {
-        await using var bank = RaftClient.Connect(new() { Cluster = "service", Addresses = Servers.Addresses }, new Bank());
+        await using var remote = RaftClient.Connect(new() { Cluster = "service", Addresses = Servers.Addresses }, new Bank());
+        var bank = remote.GetClient<Accounts>();
         var latencies = new List<double>();
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < Outage; await LockComparison.PauseAsync(CommandInterval))
         {
             var start = clock.Elapsed;
-            await bank.ProposeAsync(new("a0", 1));
+            await bank.ProposeAsync(new Deposit("a0", 1));
             latencies.Add((clock.Elapsed - start).TotalMilliseconds);
         }
 

@@ -79,7 +79,7 @@ internal static class GrowthBenchmark
         {
             foreach (var viewSize in (int[])[1, 100])
             {
-                await bank.ObserveAsync(BankQueries.KeyedBalance, Sizes[^1], viewSize);
+                await bank.ObserveAsync(Bank.KeyedBalance, Sizes[^1], viewSize);
                 var cost = await MeasureAsync(bank.Servers, bank.DepositAsync);
                 var heap = await bank.Servers.MeasureHeapAsync(await bank.Servers.WaitForLeaderAsync());
                 if (rep >= 0) runs.Add((viewSize, cost, heap));
@@ -100,7 +100,7 @@ internal static class GrowthBenchmark
     {
         var leader = await bank.Servers.WaitForLeaderAsync();
         var before = await bank.Servers.MeasureHeapAsync(leader);
-        await bank.ObserveAsync(BankQueries.KeyedBalance, Sizes[^1]);
+        await bank.ObserveAsync(Bank.KeyedBalance, Sizes[^1]);
         var after = await bank.Servers.MeasureHeapAsync(leader);
         return (after - before) / Sizes[^1];
     }
@@ -118,7 +118,7 @@ internal static class GrowthBenchmark
             for (var rep = 0; rep < reps; rep++)
             {
                 costs.Add((Etcd, size, await MeasureAsync(etcd, count => PutAsync(watches, count))));
-                foreach (var (system, query) in new[] { (Keyed, BankQueries.KeyedBalance), (Plain, BankQueries.Balance) })
+                foreach (var (system, query) in new[] { (Keyed, Bank.KeyedBalance), (Plain, Bank.Balance) })
                 {
                     await bank.ObserveAsync(query, size);
                     costs.Add((system, size, await MeasureAsync(bank.Servers, bank.DepositAsync)));
@@ -142,7 +142,7 @@ internal static class GrowthBenchmark
 
     private static async Task ReportFailoversAsync(ObservedBank bank, int reps)
     {
-        await bank.ObserveAsync(BankQueries.BalanceWithBonus, Sizes[^1]);
+        await bank.ObserveAsync(Bank.BalanceWithBonus, Sizes[^1]);
         var kills = new List<(double Seconds, int LostLeases)>();
         while (kills.Count < reps) kills.Add(await bank.KillLeaderAsync());
 

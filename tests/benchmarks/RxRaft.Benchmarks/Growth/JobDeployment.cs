@@ -29,7 +29,7 @@ internal sealed class JobDeployment(int jobs, int replicas) : Deployment(replica
 
     public override async Task WaitForPeakAsync() => await Observable.Timer(NextOccurrence + TimeSpan.FromMilliseconds(50));
 
-    protected override void Register(RaftClusterBuilder raft)
+    protected override void Register(RaftBuilder raft)
     {
         raft.Services.AddScoped(_ => new Job(this));
         for (var job = 0; job < jobs; job++) raft.AddJob<Job>($"job-{job}", $"*/{Period.Seconds} * * * * *");

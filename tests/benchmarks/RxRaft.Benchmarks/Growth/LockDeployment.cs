@@ -32,7 +32,7 @@ internal sealed class LockDeployment(int held) : Deployment(replicaCount: 10)
         ? Task.CompletedTask
         : Task.FromException(new TimeoutException("Not all locks are held"));
 
-    protected override void Register(RaftClusterBuilder raft) => raft.AddLocks();
+    protected override void Register(RaftBuilder raft) => raft.AddLocks();
 
     protected override Task BeginWorkAsync(int index) => Parallel.ForEachAsync(GetNumbers(index), Callers, async (number, stop) =>
         handles[number] = await AcquireAsync(index, $"held-{number}", stop));

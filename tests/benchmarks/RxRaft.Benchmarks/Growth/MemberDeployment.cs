@@ -37,7 +37,7 @@ internal sealed class MemberDeployment(int members, int furtherGroups = 0) : Dep
         await WaitForAllWorkAsync();
     }
 
-    protected override void Register(RaftClusterBuilder raft) => raft.AddWorkers();
+    protected override void Register(RaftBuilder raft) => raft.AddWorkers();
 
     protected override Task BeginWorkAsync(int index)
     {

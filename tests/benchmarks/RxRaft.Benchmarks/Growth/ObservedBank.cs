@@ -9,7 +9,6 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft.Coordination;
-using Accounts = System.Collections.Immutable.ImmutableDictionary<string, long>;
 
 namespace RxRaft.Benchmarks;
 
@@ -36,7 +35,7 @@ internal sealed class ObservedBank(int accounts) : IDisposable
         while (hosts.Count <= ObservingClients)
         {
             var builder = Servers.CreateClientBuilder();
-            builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"), new Bank()).AddWorkers();
+            builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft")).AddStateMachine(new Bank()).AddWorkers();
             hosts.Add(builder.Build());
             await hosts[^1].StartAsync();
         }
@@ -55,7 +54,7 @@ internal sealed class ObservedBank(int accounts) : IDisposable
         {
             var bank = GetBank(number % ObservingClients);
             subscriptions.Add(own is [var only]
-                ? bank.Observe(query, $"a{only}").Subscribe(balance => Show(only, balance))
+                ? bank.Observe(query.For($"a{only}")).Subscribe(balance => Show(only, balance))
                 : bank.Observe(query.ForEach(own.Select(account => $"a{account}"))).Subscribe(values =>
                 {
                     for (var i = 0; i < own.Length; i++) Show(own[i], values[i]);
@@ -100,7 +99,7 @@ internal sealed class ObservedBank(int accounts) : IDisposable
         var clock = Stopwatch.StartNew();
         Servers.Kill(leader);
         for (var account = 0; account < accounts; account++) balances[account]++;
-        await GetBank(ObservingClients).ProposeAsync(new(BankQueries.BonusAccount, 1));
+        await GetBank(ObservingClients).ProposeAsync(new Deposit(Bank.BonusAccount, 1));
         await WaitUntilCurrentAsync();
         clock.Stop();
 
@@ -121,8 +120,7 @@ internal sealed class ObservedBank(int accounts) : IDisposable
     private static async Task WaitAsync(Func<bool> condition) =>
         await Observable.Interval(DepositInterval).FirstAsync(_ => condition()).Timeout(MaxWait);
 
-    private IRaftClient<Accounts, Deposit, long> GetBank(int host) =>
-        hosts[host].Services.GetRequiredService<IRaftClient<Accounts, Deposit, long>>();
+    private IRaftClient<Accounts> GetBank(int host) => hosts[host].Services.GetRequiredService<IRaftClient<Accounts>>();
 
     private Task WaitUntilCurrentAsync() => WaitAsync(() => balances.AsSpan().StartsWith(seen));
 
@@ -130,6 +128,6 @@ internal sealed class ObservedBank(int accounts) : IDisposable
     {
         balances[account]++;
         sentAt[account] = Stopwatch.GetTimestamp();
-        return GetBank(ObservingClients).ProposeAsync(new($"a{account}", 1));
+        return GetBank(ObservingClients).ProposeAsync(new Deposit($"a{account}", 1));
     }
 }

@@ -13,7 +13,7 @@ internal sealed class Replica : ILoggerProvider, ILogger
     private readonly IHost host;
     private int joins, lostLeases;
 
-    public Replica(WorkerServers servers, Action<RaftClusterBuilder> register)
+    public Replica(WorkerServers servers, Action<RaftBuilder> register)
     {
         var builder = servers.CreateClientBuilder();
         builder.Logging.AddProvider(this);

@@ -25,16 +25,17 @@ internal sealed record AblationWorkload(string Kind, int Callers)
     public async Task<T> RunAsync<T>(Func<Func<TimeSpan, Task<double>>, Task<T>> experiment)
     {
         using var stop = new CancellationTokenSource();
-        await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank(), BankQueries.Balance);
+        await using var bank = new HostedCluster<Accounts>(new Bank());
         await bank.StartAll();
-        await using var remote = bank.Connect();
-        var leader = bank.Leader;
+        await using var connection = bank.Connect();
+        var remote = connection.GetClient<Accounts>();
+        var leader = bank.LeaderClient;
         Func<Task> call = Kind switch
         {
             "bank" => () => leader.ProposeAsync(Deposit.Draw(), stop.Token),
             "keys" => () => leader.ProposeAsync(Deposit.Draw(), $"{Guid.NewGuid()}", stop.Token),
             "remote" => () => remote.ProposeAsync(Deposit.Draw(), stop.Token),
-            _ => () => remote.ReadAsync(BankQueries.Balance, Deposit.DrawAccount(), stop.Token),
+            _ => () => remote.ReadAsync(Bank.Balance.For(Deposit.DrawAccount()), stop.Token),
         };
         return await experiment(duration => MeasureAsync(call, duration));
     }

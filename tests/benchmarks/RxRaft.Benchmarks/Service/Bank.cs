@@ -3,7 +3,10 @@ using System.Linq;
 
 namespace RxRaft.Benchmarks;
 
-internal sealed record Deposit(string Account, long Amount)
+internal sealed record Accounts(ImmutableDictionary<string, long> Balances);
+
+[RaftCommand("deposit")]
+internal sealed record Deposit(string Account, long Amount) : ICommand<Accounts, long>
 {
     private static readonly string[] Names = [.. Enumerable.Range(0, 1_000).Select(number => $"account-{number}")];
 
@@ -12,38 +15,31 @@ internal sealed record Deposit(string Account, long Amount)
 
     /// <summary>Returns a deposit of 1 to one of these accounts.</summary>
     public static Deposit Draw() => new(DrawAccount(), 1);
-}
 
-/// <summary>The state machine of the guides' examples.</summary>
-internal sealed class Bank : JsonStateMachine<ImmutableDictionary<string, long>, Deposit, long>
-{
-    public override ImmutableDictionary<string, long> InitialState => ImmutableDictionary<string, long>.Empty;
-
-    public override (ImmutableDictionary<string, long> State, long Result) Apply(
-        ImmutableDictionary<string, long> accounts, Deposit deposit, ApplyContext context)
+    public (Accounts State, long Result) Apply(Accounts state, ApplyContext context)
     {
-        var balance = accounts.GetValueOrDefault(deposit.Account) + deposit.Amount;
-        return (accounts.SetItem(deposit.Account, balance), balance);
+        var balance = state.Balances.GetValueOrDefault(Account) + Amount;
+        return (new(state.Balances.SetItem(Account, balance)), balance);
     }
 }
 
-internal static class BankQueries
+/// <summary>A bank, written as in the README.</summary>
+internal sealed class Bank : RaftStateMachine<Accounts>
 {
     public const string BonusAccount = "bonus";
 
-    public static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> Balance =
-        new("balance", (accounts, name) => accounts.GetValueOrDefault(name));
+    public static readonly RaftQuery<Accounts, string, long> Balance = new("balance", GetBalance);
 
-    public static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> KeyedBalance =
-        new RaftQuery<ImmutableDictionary<string, long>, string, long>("keyed", (accounts, name) => accounts.GetValueOrDefault(name))
-            .ChangedBy((Deposit deposit) => [deposit.Account]);
+    public static readonly RaftQuery<Accounts, string, long> KeyedBalance =
+        new RaftQuery<Accounts, string, long>("keyed", GetBalance).ChangedBy((Deposit deposit) => [deposit.Account]);
 
     /// <summary>Adds <see cref="BonusAccount"/> to each balance, so that one deposit can change all results.</summary>
-    public static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> BalanceWithBonus =
-        new RaftQuery<ImmutableDictionary<string, long>, string, long>(
-                "with-bonus", (accounts, name) => accounts.GetValueOrDefault(name) + accounts.GetValueOrDefault(BonusAccount))
+    public static readonly RaftQuery<Accounts, string, long> BalanceWithBonus =
+        new RaftQuery<Accounts, string, long>("with-bonus", (state, name) => GetBalance(state, name) + GetBalance(state, BonusAccount))
             .ChangedBy((Deposit deposit) => [deposit.Account])
             .ChangedBy((Deposit deposit) => [deposit.Account], keyOf: _ => BonusAccount);
 
-    public static readonly RaftQuery[] All = [Balance, KeyedBalance, BalanceWithBonus];
+    public override Accounts InitialState => new(ImmutableDictionary<string, long>.Empty);
+
+    private static long GetBalance(Accounts state, string name) => state.Balances.GetValueOrDefault(name);
 }

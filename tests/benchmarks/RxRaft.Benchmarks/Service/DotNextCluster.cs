@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using System.Collections.Immutable;
 using System.IO;
 using System.Linq;
 using System.Net;
@@ -79,8 +78,7 @@ internal sealed class DotNextCluster : IAsyncDisposable
 
     private sealed class StateMachine(bool appliesDeposits) : IStateMachine
     {
-        private readonly Bank bank = new();
-        private ImmutableDictionary<string, long> accounts = ImmutableDictionary<string, long>.Empty;
+        private Accounts accounts = new Bank().InitialState;
 
         public ISnapshot? Snapshot => null;
 
@@ -91,7 +89,7 @@ internal sealed class DotNextCluster : IAsyncDisposable
             if (appliesDeposits && !entry.IsConfiguration && entry.TryGetPayload(out var payload) && !payload.IsEmpty)
             {
                 var reader = new Utf8JsonReader(payload);
-                accounts = bank.Apply(accounts, JsonSerializer.Deserialize<Deposit>(ref reader)!, default).State;
+                accounts = JsonSerializer.Deserialize<Deposit>(ref reader)!.Apply(accounts, default).State;
             }
 
             return new(entry.Index);

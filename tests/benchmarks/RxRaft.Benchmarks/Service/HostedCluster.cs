@@ -9,22 +9,23 @@ using Microsoft.Extensions.Hosting;
 namespace RxRaft.Benchmarks;
 
 /// <summary>Three hosts in this process, as the README starts them: TCP, files, and default settings.</summary>
-internal sealed class HostedCluster<TState, TCommand, TResult> : HostCluster
+internal sealed class HostedCluster<TState> : HostCluster
 {
-    private readonly IStateMachine<TState, TCommand, TResult> machine;
-    private readonly RaftQuery[] queries;
+    private readonly RaftStateMachine<TState> machine;
 
-    public HostedCluster(IStateMachine<TState, TCommand, TResult> machine, params RaftQuery[] queries) : base(count: 3)
+    public HostedCluster(RaftStateMachine<TState> machine) : base(count: 3)
     {
-        (this.machine, this.queries) = (machine, queries);
+        this.machine = machine;
         IsDurable = true;
         Options.Clear();
         Options["Cluster"] = "service";
     }
 
-    public RaftNode<TState, TCommand, TResult> Leader => Members.First(node => node.Status.Role is NodeRole.Leader);
+    public RaftNode Leader => Members.First(node => node.Status.Role is NodeRole.Leader);
 
-    public IEnumerable<RaftNode<TState, TCommand, TResult>> Members => Ids.Select(GetMember);
+    public IRaftClient<TState> LeaderClient => Leader.GetClient<TState>();
+
+    public IEnumerable<RaftNode> Members => Ids.Select(GetMember);
 
     /// <summary>Whether the nodes record their inputs.</summary>
     public bool HasJournals { get; init; }
@@ -39,8 +40,7 @@ internal sealed class HostedCluster<TState, TCommand, TResult> : HostCluster
     public override string[] GetNodeArguments(NodeId id, params string[] options) =>
         base.GetNodeArguments(id, HasJournals ? [$"Journal:Directory={GetPath($"journal-{id}")}", .. options] : options);
 
-    public RaftClient<TState, TCommand, TResult> Connect() =>
-        RaftClient.Connect(new() { Cluster = "service", Addresses = [.. Ids.Select(GetAddress)] }, machine);
+    public RaftClient Connect() => RaftClient.Connect(new() { Cluster = "service", Addresses = [.. Ids.Select(GetAddress)] }, machine);
 
     /// <summary>Returns the total length of a node's files. A running node may delete one at any time.</summary>
     public long GetDiskBytes(RaftNode node) => new DirectoryInfo(GetPath(node.Id)).GetFiles().Sum(file => file.Exists ? file.Length : 0);
@@ -53,18 +53,18 @@ internal sealed class HostedCluster<TState, TCommand, TResult> : HostCluster
         await ShutDown(follower);
         var clock = Stopwatch.StartNew();
         await Start(follower);
-        await GetMember(follower).ReadAsync(_ => 0);
+        await GetMember(follower).GetClient<TState>().ReadStateAsync();
         return clock.Elapsed;
     }
 
     protected override IHost CreateHost(string[] arguments)
     {
         var builder = ServiceProcess.CreateBuilder(arguments);
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), machine).ServeClients(queries);
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(machine).ServeClients();
         return builder.Build();
     }
 
-    private async Task ReadEverywhereAsync() => await Task.WhenAll(Members.Select(node => node.ReadAsync(_ => 0)));
+    private async Task ReadEverywhereAsync() => await Task.WhenAll(Members.Select(node => node.GetClient<TState>().ReadStateAsync()));
 
-    private RaftNode<TState, TCommand, TResult> GetMember(NodeId id) => GetService<RaftNode<TState, TCommand, TResult>>(id);
+    private RaftNode GetMember(NodeId id) => GetService<IServiceProvider>(id).GetNode();
 }

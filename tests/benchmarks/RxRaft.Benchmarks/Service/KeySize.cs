@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Linq;
 using System.Threading.Tasks;
 using static RxRaft.Benchmarks.CommandOptions;
@@ -19,9 +18,9 @@ internal static class KeySize
 
     private static async Task MeasureAsync(int keys)
     {
-        await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
+        await using var bank = new HostedCluster<Accounts>(new Bank());
         await bank.StartAll();
-        var leader = bank.Leader;
+        var leader = bank.LeaderClient;
         await CommitSample.RepeatAsync(WarmUpCommands, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), 0)));
         var before = await MeasureNodeAsync();
         await CommitSample.RepeatAsync(
@@ -35,11 +34,11 @@ internal static class KeySize
         {
             foreach (var node in bank.Members)
             {
-                await node.ReadAsync(_ => 0);
+                await node.GetClient<Accounts>().ReadStateAsync();
                 await node.Operators.TryTakeSnapshot();
             }
 
-            return (GC.GetTotalMemory(forceFullCollection: true) / bank.Members.Count(), leader.State.Snapshot.Size);
+            return (GC.GetTotalMemory(forceFullCollection: true) / bank.Members.Count(), bank.Leader.State.Snapshot.Size);
         }
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using System.Collections.Immutable;
 using System.Globalization;
 using System.IO;
 using System.Linq;
@@ -90,20 +89,21 @@ internal static class ServiceComparison
     {
         using var stop = new CancellationTokenSource();
         var token = stop.Token;
-        var balance = BankQueries.Balance;
-        await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank(), balance);
+        var balance = Bank.Balance;
+        await using var bank = new HostedCluster<Accounts>(new Bank());
         await bank.StartAll();
-        await using var remote = bank.Connect();
-        var leader = bank.Leader;
+        await using var connection = bank.Connect();
+        var remote = connection.GetClient<Accounts>();
+        var leader = bank.LeaderClient;
         await CommitSample.CallAsync(() => leader.ProposeAsync(Deposit.Draw(), token), callers: 64, ProcessWarmUp);
         await MeasureAsync("RxRaft, the bank", () => leader.ProposeAsync(Deposit.Draw(), token), duration);
         await MeasureAsync("RxRaft, the bank by RaftClient", () => remote.ProposeAsync(Deposit.Draw(), token), duration);
-        await MeasureAsync("RxRaft, a read by RaftClient", () => remote.ReadAsync(balance, Deposit.DrawAccount(), token), duration);
+        await MeasureAsync("RxRaft, a read by RaftClient", () => remote.ReadAsync(balance.For(Deposit.DrawAccount()), token), duration);
 
-        await using (var recorded = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank()) { HasJournals = true })
+        await using (var recorded = new HostedCluster<Accounts>(new Bank()) { HasJournals = true })
         {
             await recorded.StartAll();
-            var node = recorded.Leader;
+            var node = recorded.LeaderClient;
             await MeasureAsync("RxRaft, the bank with a journal", () => node.ProposeAsync(Deposit.Draw(), token), duration);
         }
 

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Threading;
 using System.Threading.Tasks;
@@ -33,15 +32,15 @@ internal static class StateCost
     private static async Task RunAsync(int accounts)
     {
         using var stop = new CancellationTokenSource();
-        await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
+        await using var bank = new HostedCluster<Accounts>(new Bank());
         await bank.StartAll();
-        var leader = bank.Leader;
+        var leader = bank.LeaderClient;
         await CommitSample.RepeatAsync(accounts, DepositAsync);
         var sample = await CommitSample.MeasureAsync(() => DepositAsync(Random.Shared.Next(accounts)), 64, TimeSpan.FromSeconds(20));
 
         using var process = Process.GetCurrentProcess();
         var (peak, live) = (process.PeakWorkingSet64 / 3 >> 20, GC.GetTotalMemory(forceFullCollection: true) / 3 >> 20);
-        var disk = bank.GetDiskBytes(leader) >> 20;
+        var disk = bank.GetDiskBytes(bank.Leader) >> 20;
         var restart = await bank.RestartFollowerAsync();
         Console.WriteLine($"| {accounts:N0} | {sample.PerSecond:N0} | {sample.P99 / 1000:0.0} ms | {live} MiB | {peak} MiB | {disk} MiB "
             + $"| {restart.TotalSeconds:0.0} s |");

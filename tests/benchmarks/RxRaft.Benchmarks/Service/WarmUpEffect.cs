@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using System.Collections.Immutable;
 using System.Linq;
 using System.Text.Json;
 using System.Threading;
@@ -53,9 +52,9 @@ internal static class WarmUpEffect
     private static async Task RunRxRaftAsync(Load load)
     {
         using var stop = new CancellationTokenSource();
-        await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
+        await using var bank = new HostedCluster<Accounts>(new Bank());
         await bank.StartAll();
-        var leader = bank.Leader;
+        var leader = bank.LeaderClient;
         await load(() => leader.ProposeAsync(Deposit.Draw(), stop.Token));
     }
 

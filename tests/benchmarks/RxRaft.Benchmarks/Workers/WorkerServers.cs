@@ -10,9 +10,9 @@ using Microsoft.Extensions.Logging;
 
 namespace RxRaft.Benchmarks;
 
-/// <summary>Three processes with the part of the workers, default settings and the default garbage collector.</summary>
+/// <summary>Three processes with the state machine of the workers, default settings and the default garbage collector.</summary>
 /// <param name="hasBank">Whether they also serve the bank.</param>
-/// <param name="hasLocks">Whether they also have the part of the locks.</param>
+/// <param name="hasLocks">Whether they also have the state machine of the locks.</param>
 internal sealed class WorkerServers(bool hasBank = false, bool hasLocks = false) : ServerCluster("RxRaft")
 {
     private const string NodeCommand = "workers-node", HeapRequest = "heap", ReadyRequest = "ready";
@@ -75,7 +75,7 @@ internal sealed class WorkerServers(bool hasBank = false, bool hasLocks = false)
         ]);
         var section = builder.Configuration.GetSection("Raft");
         var raft = hasBank
-            ? builder.Services.AddRaft(section, new Bank()).ServeClients(BankQueries.All)
+            ? builder.Services.AddRaft(section).AddStateMachine(new Bank()).ServeClients()
             : builder.Services.AddRaft(section);
         raft.AddWorkers();
         if (hasLocks) raft.AddLocks();
@@ -83,7 +83,7 @@ internal sealed class WorkerServers(bool hasBank = false, bool hasLocks = false)
         builder.Logging.AddFilter(typeof(HealthCheckService).Namespace, LogLevel.None);     // a starting node fails them, as expected
         using var host = builder.Build();
         await host.StartAsync();
-        var node = host.Services.GetRequiredService<RaftNode>();
+        var node = host.Services.GetNode();
         await Task.Factory.StartNew(Answer, TaskCreationOptions.LongRunning);
         await host.StopAsync();
 

@@ -4,7 +4,6 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
 
@@ -17,7 +16,10 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, WorkContext 
     {
         var (store, attempts) = (shop.Store, new Attempts());
         store.AddFaults();
-        shop.Register((_, raft) => (raft as RaftBuilder)?.AddLeaderService<Cleaner>().Services.AddSingleton(shop).AddSingleton(attempts));
+        shop.Register((_, raft) =>
+        {
+            if (raft.IsNode) raft.AddLeaderService<Cleaner>().Services.AddSingleton(shop).AddSingleton(attempts);
+        });
         shop.Swarm
             .Eventually("leader work runs", () => store.IsServed(Resource) || !store.CanBeServed(Resource) || Fails(), Shop.RecoveryLimit)
             .HoldsOrIsReported("leader work that fails is reported", () => !Fails(), nameof(Cleaner))

@@ -76,7 +76,7 @@ internal sealed class Exports(Swarm swarm)
         swarm.With(CreateFault(Deadly));
     }
 
-    private void AddReplicas(Action<RaftClusterBuilder> register) => swarm
+    private void AddReplicas(Action<RaftBuilder> register) => swarm
         .WithNodes(services => services.AddRaft(_ => { }).AddWorkers())
         .WithClients(3, services => register(services.AddSingleton(this).AddRaftClient(_ => { })));
 

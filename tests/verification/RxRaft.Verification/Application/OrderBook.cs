@@ -1,7 +1,6 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
-using System.Text.Json.Serialization;
 
 namespace RxRaft.Verification.Application;
 
@@ -22,26 +21,84 @@ internal enum BookBugs { None = 0, TimerLoops = 1, TimerThrows = 2, MarkSentThro
 
 internal sealed record Reminder(long Order, TimeSpan At, DateTimeOffset Date);
 
-[JsonDerivedType(typeof(Place), "place")]
-[JsonDerivedType(typeof(Import), "import")]
-[JsonDerivedType(typeof(Remind), "remind")]
-[JsonDerivedType(typeof(Poll), "poll")]
-[JsonDerivedType(typeof(MarkSent), "sent")]
-internal abstract record BookCommand
+/// <summary>Each command returns the number of orders.</summary>
+internal abstract record BookCommand : ICommand<Book, long>
 {
-    /// <summary>Returns the number of orders.</summary>
+    public (Book, long) Apply(Book book, ApplyContext context)
+    {
+        var next = Change(book, context);
+        return (next, next.Count);
+    }
+
+    protected abstract Book Change(Book book, ApplyContext context);
+
+    private static Book Complain(Book book, string mistake) => book.Mistake == "" ? book with { Mistake = mistake } : book;
+
     /// <param name="Bugs">Those that the book has from now on.</param>
     /// <param name="Corrects">Whether it sets <see cref="Book.IsCorrected"/>.</param>
-    public sealed record Place(long Order, bool HasMail, bool HasReminder, BookBugs Bugs, bool Corrects) : BookCommand;
+    [RaftCommand("place")]
+    public sealed record Place(long Order, bool HasMail, bool HasReminder, BookBugs Bugs, bool Corrects) : BookCommand
+    {
+        private static readonly TimeSpan ReminderDelay = TimeSpan.FromSeconds(5);
+
+        protected override Book Change(Book book, ApplyContext context)
+        {
+            var (group, bit) = (Order / 64, 1L << (int)(Order % 64));
+            var mask = book.Placed.GetValueOrDefault(group);
+            if ((mask & bit) != 0) book = Complain(book, $"order {Order} is applied twice");
+
+            var reminder = new Reminder(Order, context.ElapsedTime + ReminderDelay, context.WallClock + ReminderDelay);
+            var receiver = MailServers.GetReceiver(Order);
+            var customer = group % 2 == 0 ? $"{group} at {receiver}" : null;
+            return book with
+            {
+                Count = book.Count + 1,
+                Bugs = Bugs,
+                IsCorrected = book.IsCorrected || Corrects,
+                Poll = Bugs.HasFlag(BookBugs.TimerLoops) ? book.Poll ?? context.ElapsedTime : null,
+                Placed = book.Placed.SetItem(group, mask | bit),
+                Reminders = HasReminder ? book.Reminders.Add(reminder) : book.Reminders,
+                Mails = HasMail ? book.Mails.Add(Order, context, group: customer, receiver: receiver) : book.Mails,
+            };
+        }
+    }
 
     /// <param name="Line">Counted from 0.</param>
-    public sealed record Import(string File, long Line) : BookCommand;
+    [RaftCommand("import")]
+    public sealed record Import(string File, long Line) : BookCommand
+    {
+        protected override Book Change(Book book, ApplyContext context) => Line == book.Lines.GetValueOrDefault(File)
+            ? book with { Lines = book.Lines.SetItem(File, Line + 1) }
+            : Complain(book, $"{this} is out of order");
+    }
 
-    public sealed record Remind(long Order) : BookCommand;
+    [RaftCommand("remind")]
+    public sealed record Remind(long Order, bool UsesWallClock) : BookCommand
+    {
+        protected override Book Change(Book book, ApplyContext context) => book.Reminders.Find(one => one.Order == Order) switch
+        {
+            _ when book.Bugs.HasFlag(BookBugs.TimerThrows) => throw new InvalidOperationException("No such order"),
+            null => book,
+            var early when UsesWallClock && early.Date > context.WallClock => book,        // a wall clock can go back
+            var early when !UsesWallClock && early.At > context.ElapsedTime => Complain(book, $"the timer of order {Order} is early"),
+            var due => book with { Reminders = book.Reminders.Remove(due) },
+        };
+    }
 
-    public sealed record Poll : BookCommand;
+    [RaftCommand("poll")]
+    public sealed record Poll : BookCommand
+    {
+        protected override Book Change(Book book, ApplyContext context) =>
+            book.Poll is null ? book : book with { Poll = context.ElapsedTime, Polls = book.Polls + 1 };
+    }
 
-    public sealed record MarkSent(string Key) : BookCommand;
+    [RaftCommand("sent")]
+    public sealed record MarkSent(string Key) : BookCommand
+    {
+        protected override Book Change(Book book, ApplyContext context) => book.Bugs.HasFlag(BookBugs.MarkSentThrows)
+            ? throw new InvalidOperationException("No such mail")
+            : book with { Mails = book.Mails.Remove(Key) };
+    }
 }
 
 /// <param name="NextReminder">The order whose timer is the next; 0 if there is none.</param>
@@ -52,7 +109,7 @@ internal sealed record BookSummary(long Count, long NextReminder, long OldestMai
 /// <param name="usesWallClock">Whether its timers wait for the wall clock instead of durations.</param>
 /// <param name="release">Null for the first one.</param>
 /// <param name="fragile">Null in all other processes.</param>
-internal sealed class OrderBook(bool usesWallClock, Release? release, FragileNode? fragile) : JsonStateMachine<Book, BookCommand, long>
+internal sealed class OrderBook(string name, bool usesWallClock, Release? release, FragileNode? fragile) : RaftStateMachine<Book>
 {
     public const long ItemsPerShelf = 1_000_000;
 
@@ -71,14 +128,12 @@ internal sealed class OrderBook(bool usesWallClock, Release? release, FragileNod
         .ChangedBy((BookCommand.Place place) => [(int)(place.Order % 2)]);
 
     /// <summary>The commands of the type with a name.</summary>
-    public static readonly FeedFilter<Book, BookCommand, long, string> ByType =
+    public static readonly FeedFilter<Book, string> ByType =
         new("by-type", (book, _) => book, keys: (command, _) => [command.GetType().Name]);
-
-    public static readonly RaftQuery[] Queries = [Summary, Lines, Stock, ByType];
 
     private const long EvenBits = 0x5555_5555_5555_5555;
 
-    private static readonly TimeSpan ReminderDelay = TimeSpan.FromSeconds(5);
+    public override string Name => name;
 
     public override Book InitialState => new(0, [], [], [], new("mails"), "");
 
@@ -89,66 +144,23 @@ internal sealed class OrderBook(bool usesWallClock, Release? release, FragileNod
         ? throw new ArgumentException("An item with the same key has already been added")
         : book with { Lines = book.Lines.SetItem("migrated", featureLevel) };
 
-    public override Option<Timer<BookCommand>> GetNextTimer(Book book) =>
-        Earliest(GetNextReminder(book), book.Poll is { } time ? At(time, new BookCommand.Poll()) : None);
+    public override RaftTimer<Book>? GetNextTimer(Book book) =>
+        Earliest(GetNextReminder(book), book.Poll is { } time ? At(time, new BookCommand.Poll()) : null);
 
-    public override (Book State, long Result) Apply(Book book, BookCommand command, ApplyContext context)
+    public override (Book State, TResult Result) Apply<TResult>(Book book, ICommand<Book, TResult> command, ApplyContext context)
     {
         if (fragile is { IsOutOfMemory: true }) throw new InsufficientMemoryException();
 
-        var next = command switch
-        {
-            BookCommand.Remind when book.Bugs.HasFlag(BookBugs.TimerThrows) => throw new InvalidOperationException("No such order"),
-            BookCommand.MarkSent when book.Bugs.HasFlag(BookBugs.MarkSentThrows) => throw new InvalidOperationException("No such mail"),
-            BookCommand.Place place => Place(book, place, context) with { IsWrong = fragile is { Miscalculates: true } },
-            BookCommand.Import(var file, var line) when line == book.Lines.GetValueOrDefault(file) =>
-                book with { Lines = book.Lines.SetItem(file, line + 1) },
-            BookCommand.Import => Complain(book, $"{command} is out of order"),
-            BookCommand.Remind(var order) => Remind(book, order, context),
-            BookCommand.Poll => book.Poll is null ? book : book with { Poll = context.ElapsedTime, Polls = book.Polls + 1 },
-            BookCommand.MarkSent(var key) => book with { Mails = book.Mails.Remove(key) },
-            _ => throw new ArgumentOutOfRangeException(nameof(command)),
-        };
-        return (next, next.Count);
+        var (next, result) = base.Apply(book, command, context);
+        return (command is BookCommand.Place ? next with { IsWrong = fragile is { Miscalculates: true } } : next, result);
     }
 
     private bool CanMigrate(Book book) => release == Release.CorrectedMigration ? book.IsCorrected : release != Release.ThrowingMigration;
 
-    private Option<Timer<BookCommand>> GetNextReminder(Book book) => book.Reminders.FirstOrDefault() switch
+    private RaftTimer<Book>? GetNextReminder(Book book) => book.Reminders.FirstOrDefault() switch
     {
-        null => None,
-        var next when usesWallClock => At(next.Date, new BookCommand.Remind(next.Order)),
-        var next => At(next.At, new BookCommand.Remind(next.Order)),
-    };
-
-    private static Book Complain(Book book, string mistake) => book.Mistake == "" ? book with { Mistake = mistake } : book;
-
-    private static Book Place(Book book, BookCommand.Place place, ApplyContext context)
-    {
-        var (group, bit) = (place.Order / 64, 1L << (int)(place.Order % 64));
-        var mask = book.Placed.GetValueOrDefault(group);
-        if ((mask & bit) != 0) book = Complain(book, $"order {place.Order} is applied twice");
-
-        var reminder = new Reminder(place.Order, context.ElapsedTime + ReminderDelay, context.WallClock + ReminderDelay);
-        var receiver = MailServers.GetReceiver(place.Order);
-        var customer = group % 2 == 0 ? $"{group} at {receiver}" : null;
-        return book with
-        {
-            Count = book.Count + 1,
-            Bugs = place.Bugs,
-            IsCorrected = book.IsCorrected || place.Corrects,
-            Poll = place.Bugs.HasFlag(BookBugs.TimerLoops) ? book.Poll ?? context.ElapsedTime : null,
-            Placed = book.Placed.SetItem(group, mask | bit),
-            Reminders = place.HasReminder ? book.Reminders.Add(reminder) : book.Reminders,
-            Mails = place.HasMail ? book.Mails.Add(place.Order, context, group: customer, receiver: receiver) : book.Mails,
-        };
-    }
-
-    private Book Remind(Book book, long order, ApplyContext context) => book.Reminders.Find(reminder => reminder.Order == order) switch
-    {
-        null => book,
-        var early when usesWallClock && early.Date > context.WallClock => book,        // a wall clock can go back
-        var early when !usesWallClock && early.At > context.ElapsedTime => Complain(book, $"the timer of order {order} is early"),
-        var due => book with { Reminders = book.Reminders.Remove(due) },
+        null => null,
+        var next when usesWallClock => At(next.Date, new BookCommand.Remind(next.Order, UsesWallClock: true)),
+        var next => At(next.At, new BookCommand.Remind(next.Order, UsesWallClock: false)),
     };
 }

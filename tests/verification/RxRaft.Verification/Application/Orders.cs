@@ -3,7 +3,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using RxRaft.Hosting;
-using IBookClient = RxRaft.IRaftClient<RxRaft.Verification.Application.Book, RxRaft.Verification.Application.BookCommand, long>;
+using IBookClient = RxRaft.IRaftClient<RxRaft.Verification.Application.Book>;
 
 namespace RxRaft.Verification.Application;
 
@@ -20,7 +20,8 @@ internal sealed class Orders
     private readonly MailServers mails;
     private readonly FragileNode fragile;
     private readonly OrderBook first, next;
-    private readonly bool isPart, usesKeys, usesTimers, usesWallClock, usesMails;
+    private readonly string name;
+    private readonly bool usesKeys, usesTimers, usesWallClock, usesMails;
     private readonly Backlog reminders = new(), outbox = new();
     private long lastOrder;
     private BookBugs bugs, pastBugs;
@@ -34,12 +35,13 @@ internal sealed class Orders
         mails = new(shop);
         fragile = new(shop);
         fragile.AddRules(IsIn);
-        isPart = shop.Release is not (Release.FirstStateMachine or Release.MainBesideParts) && shop.Random.NextBool(0.25);
+        var isNamed = shop.Release is not (Release.FirstStateMachine or Release.MainBesideNamed) && shop.Random.NextBool(0.25);
+        name = isNamed ? "orders" : "main";
         usesKeys = shop.Random.NextBool(0.4);
         usesTimers = shop.Random.NextBool(0.6);
         usesWallClock = shop.Random.NextBool(0.4);
         usesMails = shop.Random.NextBool(0.6);
-        (first, next) = (new(usesWallClock, release: null, fragile: null), new(usesWallClock, shop.Release, fragile: null));
+        (first, next) = (new(name, usesWallClock, release: null, fragile: null), new(name, usesWallClock, shop.Release, fragile: null));
 
         shop.Swarm.WithRequests(PlaceAsync, at: IsIn);
         var readers = shop.AddJob(IsIn, job => job.RepeatAsync(3, end => ReadAsync(job, end)));
@@ -57,25 +59,19 @@ internal sealed class Orders
 
     /// <summary>Whether the release of a process has the state machine.</summary>
     public bool IsIn(SwarmProcess process) =>
-        process.HasNextRelease || shop.Release is not (Release.FirstStateMachine or Release.MainBesideParts);
+        process.HasNextRelease || shop.Release is not (Release.FirstStateMachine or Release.MainBesideNamed);
 
-    public RaftClusterBuilder AddRaft(SwarmProcess process, IServiceCollection services, Action<RaftOptions> configure)
+    public RaftBuilder AddRaft(SwarmProcess process, IServiceCollection services, Action<RaftOptions> configure)
     {
-        var book = FragileNode.Is(process) ? new(usesWallClock, process.HasNextRelease ? shop.Release : null, fragile)
+        var book = FragileNode.Is(process) ? new(name, usesWallClock, process.HasNextRelease ? shop.Release : null, fragile)
             : process.HasNextRelease ? next
             : first;
-        var part = new RaftPart<Book, BookCommand, long>("orders", book, OrderBook.Queries);
         OutboxOptions outbox = shop.HasSmallLimits ? new() { Concurrency = 12, ReceiverConcurrency = 3 } : new();
         services.AddSingleton(mails);
-        return (process.IsNode, isPart) switch
-        {
-            (false, false) => services.AddRaftClient(_ => { }, book),
-            (false, true) => services.AddRaftClient(_ => { }).AddPart(part),
-            (true, false) => services.AddRaft(configure, book).ServeClients(OrderBook.Queries)
-                .AddOutbox<long, MailServers.Sender>(state => state.Mails, key => new BookCommand.MarkSent(key), outbox),
-            (true, true) => services.AddRaft(configure).AddPart(part, orders => orders
-                .AddOutbox<long, MailServers.Sender>(state => state.Mails, key => new BookCommand.MarkSent(key), outbox)),
-        };
+        return !process.IsNode
+            ? services.AddRaftClient(_ => { }).AddStateMachine(book)
+            : services.AddRaft(configure).AddStateMachine(book, orders => orders.ServeClients()
+                .AddOutbox<long, MailServers.Sender>(state => state.Mails, key => new BookCommand.MarkSent(key), outbox));
     }
 
     private void AddMailRules()

@@ -1,7 +1,10 @@
 namespace RxRaft.Verification.Application;
 
 /// <summary>What the next release of the shop changes.</summary>
-internal enum Release { NewLevel, ThrowingMigration, CorrectedMigration, NewLevelOfPart, NewPart, FirstStateMachine, MainBesideParts }
+internal enum Release
+{
+    NewLevel, ThrowingMigration, CorrectedMigration, NewLevelOfNamed, NewNamedMachine, FirstStateMachine, MainBesideNamed,
+}
 
 internal static class ReleaseFaults
 {
@@ -11,10 +14,10 @@ internal static class ReleaseFaults
         Release.NewLevel => Deploy("a new feature level"),
         Release.ThrowingMigration => Deploy("a migration that throws", AlarmKind.UpgradeFailed),
         Release.CorrectedMigration => Deploy("a migration that needs corrected data", AlarmKind.UpgradeFailed),
-        Release.NewLevelOfPart => Deploy("a new level of a part"),
-        Release.NewPart => [.. Deploy("a new part"), Faults.RollbackWithoutHold],
+        Release.NewLevelOfNamed => Deploy("a new level of a named state machine"),
+        Release.NewNamedMachine => [.. Deploy("a new state machine"), Faults.RollbackWithoutHold],
         Release.FirstStateMachine => Deploy("a first state machine"),
-        Release.MainBesideParts => Deploy("a main state machine beside parts"),
+        Release.MainBesideNamed => Deploy("a main state machine beside named ones"),
         _ => throw new ArgumentOutOfRangeException(nameof(release)),
     };
 

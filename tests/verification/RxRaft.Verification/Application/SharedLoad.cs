@@ -55,6 +55,7 @@ internal static class SharedLoad
         }
 
         static void Measure(SwarmProcess node, long bytes) =>
-            node.RunningNode?.Runtime.Report(new Input.StateSizesChanged(new(Seq1(new PartSize(PartLevel.Main, bytes)), StateLimit)));
+            node.RunningNode?.Runtime.Report(
+                new Input.StateSizesChanged(new(Seq1(new StateMachineSize(StateMachineLevel.Main, bytes)), StateLimit)));
     }
 }

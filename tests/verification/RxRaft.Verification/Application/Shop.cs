@@ -31,7 +31,7 @@ internal sealed class Shop
     /// <summary>A lease may end a lifetime after a fault, and a write of a slow disk 25 s after it.</summary>
     private static readonly TimeSpan CalmTime = TimeSpan.FromSeconds(40);
 
-    private readonly List<Action<SwarmProcess, RaftClusterBuilder>> registrations = [];
+    private readonly List<Action<SwarmProcess, RaftBuilder>> registrations = [];
     private readonly List<Fault> faults = [];
     private readonly int nodesWithWork;
     private readonly int? snapshotEntries;
@@ -46,7 +46,7 @@ internal sealed class Shop
         quietFrom = Random.NextBool(0.35) ? TimeSpan.FromSeconds(Random.NextBetween(15, 55)) : null;
         CleanupSeconds = Choose(0, 0, 4);
         HasSmallLimits = Random.NextBool(0.3);
-        Release = Choose<Release>([.. Enum.GetValues<Release>(), Release.NewLevel, Release.NewLevel, Release.NewLevelOfPart]);
+        Release = Choose<Release>([.. Enum.GetValues<Release>(), Release.NewLevel, Release.NewLevel, Release.NewLevelOfNamed]);
         Store = new(this);
         swarm.DataLosses.Subscribe(_ => DataLossCount++);
     }
@@ -101,7 +101,7 @@ internal sealed class Shop
     public void RepairProcessesAt(AlarmKind alarm) =>
         Add(faults.FindAll(one => one.Targets is not null).Select(one => one with { Alarms = [.. one.Alarms, alarm] }));
 
-    public void Register(Action<SwarmProcess, RaftClusterBuilder> register) => registrations.Add(register);
+    public void Register(Action<SwarmProcess, RaftBuilder> register) => registrations.Add(register);
 
     /// <summary>Adds an ordinary <see cref="BackgroundService"/>, whose exception stops its host.</summary>
     /// <returns>A live view of those that are running.</returns>
@@ -209,12 +209,12 @@ internal sealed class Shop
         Register((_, raft) => raft.Services.AddHealthChecks().AddRaftLiveness(maxStoppingTime: TimeSpan.FromSeconds(10)));
         ExpectCheck("raft-live", process => !Store.Overdue.Any(one => one.Job.Process == process && one.IsSupervised), withinSeconds: 16);
 
-        var hasMain = Release is not (Release.NewLevelOfPart or Release.NewPart) || Random.NextBool(0.5);
+        var hasMain = Release is not (Release.NewLevelOfNamed or Release.NewNamedMachine) || Random.NextBool(0.5);
         var orders = hasMain ? new Orders(this) : null;
 
         // A cluster that only elects leaders is the first step of the tutorial.
-        var hasParts = Release != Release.FirstStateMachine;
-        if (hasParts) AddParts(hasMain);
+        var hasNamed = Release != Release.FirstStateMachine;
+        if (hasNamed) AddNamedMachines(hasMain);
         if (Random.NextBool(0.55)) Cleaner.AddTo(this);
 
         // The rules for these loads hold only while nothing else fails, which chance would seldom allow.
@@ -226,7 +226,7 @@ internal sealed class Shop
 
         Swarm.With([.. faults.Select(Themes.Choose(this)).Select(fault => targetsWork ? fault : fault with { TargetedWeight = 0 })]);
         Swarm.WithNodes(NodeCount, RegisterProcess);
-        if (hasParts) Swarm.WithClients(Choose(1, 2, 2, 3), RegisterProcess);
+        if (hasNamed) Swarm.WithClients(Choose(1, 2, 2, 3), RegisterProcess);
         if (BecomesIdle) Swarm.WithIdleEnd(() => IsIdle = true);
 
         void RegisterProcess(SwarmProcess process, IServiceCollection services)
@@ -238,11 +238,11 @@ internal sealed class Shop
         }
     }
 
-    private void AddParts(bool hasMain)
+    private void AddNamedMachines(bool hasMain)
     {
         // Nodes serve clients only if they have something to offer.
-        if (!hasMain || Release is Release.NewLevelOfPart or Release.MainBesideParts) Visits.AddTo(this);
-        if (Release == Release.NewPart) Visits.AddUnusedPart(this);
+        if (!hasMain || Release is Release.NewLevelOfNamed or Release.MainBesideNamed) Visits.AddTo(this);
+        if (Release == Release.NewNamedMachine) Visits.AddUnusedMachine(this);
         if (Random.NextBool(0.6)) Indexers.AddTo(this);
         else if (Random.NextBool(0.4)) Bookkeeping.AddTo(this);
         else if (Random.NextBool(0.7)) Reporter.AddTo(this);

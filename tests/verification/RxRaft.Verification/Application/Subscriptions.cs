@@ -4,8 +4,8 @@ using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
-using Change = RxRaft.FeedItem<RxRaft.Verification.Application.Book, RxRaft.Verification.Application.BookCommand, long>;
-using IBookClient = RxRaft.IRaftClient<RxRaft.Verification.Application.Book, RxRaft.Verification.Application.BookCommand, long>;
+using Change = RxRaft.FeedItem<RxRaft.Verification.Application.Book>;
+using IBookClient = RxRaft.IRaftClient<RxRaft.Verification.Application.Book>;
 
 namespace RxRaft.Verification.Application;
 
@@ -17,9 +17,9 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
     /// <summary>For each job, the number of orders that it has last seen, and the number that it must reach to count as current.</summary>
     private readonly Dictionary<Job, (long Seen, long Goal)> positions = [];
 
-    /// <summary>The guides let a subscription fail if its data or session is lost, its node stops applying, or a part is held.</summary>
+    /// <summary>The guides let a subscription fail if it loses data or session, its node stops applying, or upgrades are held.</summary>
     private bool MayFail => shop.DataLossCount > 0 || shop.HasSmallLimits
-        || shop.Release is Release.FirstStateMachine or Release.MainBesideParts
+        || shop.Release is Release.FirstStateMachine or Release.MainBesideNamed
         || shop.Swarm.Incidents.Any(one => one.Fault.Name == FragileNode.MemoryShortage || one.Fault == Faults.DamagedSnapshot);
 
     public static void AddTo(Shop shop, Acknowledgements counts, Func<SwarmProcess, bool> hasBook) =>
@@ -67,7 +67,7 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
     {
         var book = job.Get<IBookClient>();
         return book.Observe(OrderBook.Summary, OrderBook.Stock.ForEach(0, 1), OrderBook.Lines.For($"{job.Process}.csv"))
-            .CombineLatest(book.Observe(OrderBook.Lines, "migrated"), (view, _) => view)
+            .CombineLatest(book.Observe(OrderBook.Lines.For("migrated")), (view, _) => view)
             .ForEachAsync(OnView, end);
 
         void OnView((BookSummary Summary, IReadOnlyList<long> Stock, long Lines) view)
@@ -84,14 +84,14 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
         if (!shop.Random.NextBool(0.5)) return ReadSlowlyAsync();
 
         var book = job.Get<IBookClient>();
-        var changes = shop.Swarm.Seed % 2 == 0 ? book.ObserveChanges(OrderBook.ByType, nameof(BookCommand.Place)) : book.ObserveChanges();
+        var changes = shop.Swarm.Seed % 2 == 0 ? book.ObserveFeed(OrderBook.ByType.For(nameof(BookCommand.Place))) : book.ObserveFeed();
         return changes.ForEachAsync(OnChange, end);
 
         // Like a projection that commits now and then, while further items arrive.
         async Task ReadSlowlyAsync()
         {
             var nextCommit = TimeSpan.Zero;
-            await foreach (var change in job.Get<IBookClient>().ReadChangesAsync(cancellationToken: end))
+            await foreach (var change in job.Get<IBookClient>().ReadFeedAsync(cancellationToken: end))
             {
                 OnChange(change);
                 if (shop.Swarm.Now < nextCommit) continue;
@@ -108,7 +108,7 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
             if (change is not Change.Applied applied) return;
 
             if (applied.Command is BookCommand.Place) count++;
-            shop.Swarm.Assert("the feed has each command once", applied.Result == count, $"{job}: {applied.Result} is not {count}");
+            shop.Swarm.Assert("the feed has each command once", count.Equals(applied.Result), $"{job}: {applied.Result} is not {count}");
         }
     }
 

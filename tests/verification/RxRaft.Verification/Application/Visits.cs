@@ -1,35 +1,58 @@
 using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
 
-/// <summary>Parts of the application's own, as in guides/parts.md.</summary>
+/// <summary>Further state machines of the application, as in guides/named-state-machines.md.</summary>
 internal static class Visits
 {
     public static void AddTo(Shop shop)
     {
-        var first = new RaftPart<long, int, long>("visits", new Counter<int>(level: 2));
-        var next = shop.Release == Release.NewLevelOfPart ? new("visits", new Counter<int>(level: 3)) : first;
-        var counts = new Acknowledgements(shop, "acknowledged commands of a part stay");
-        shop.Register((process, raft) => raft.AddPart(process.HasNextRelease ? next : first));
+        var first = new VisitCounter(level: 2);
+        var next = shop.Release == Release.NewLevelOfNamed ? new(level: 3) : first;
+        var counts = new Acknowledgements(shop, "acknowledged commands of a named state machine stay");
+        shop.Register((process, raft) => Add(raft, process.HasNextRelease ? next : first));
         shop.Swarm.WithRequests(at: shop.HasWork, request: async services =>
         {
-            var (client, call) = (services.GetRequiredService<IRaftClient<long, int, long>>(), counts.Begin());
+            var (client, call) = (services.GetRequiredService<IRaftClient<long>>(), counts.Begin());
             if (shop.IsQuiet) counts.OnRead(call, await client.ReadStateAsync());
-            else counts.OnResult(call, await client.ProposeAsync(1));
+            else counts.OnResult(call, await client.ProposeAsync(new Visit()));
         });
     }
 
-    public static void AddUnusedPart(Shop shop) => shop.Register((process, raft) =>
+    public static void AddUnusedMachine(Shop shop) => shop.Register((process, raft) =>
     {
-        if (process.HasNextRelease) raft.AddPart(new RaftPart<long, string, long>("searches", new Counter<string>(level: 1)));
+        if (process.HasNextRelease) Add(raft, new SearchCounter());
     });
 
-    private sealed class Counter<TCommand>(int level) : JsonStateMachine<long, TCommand, long>
+    private static void Add<TState>(RaftBuilder raft, RaftStateMachine<TState> counter) =>
+        raft.AddStateMachine(counter, added => added.ServeClients());
+
+    [RaftCommand("visit")]
+    private sealed record Visit : ICommand<long, long>
     {
+        public (long, long) Apply(long count, ApplyContext context) => (count + 1, count + 1);
+    }
+
+    [RaftCommand("search")]
+    private sealed record Search : ICommand<int, int>
+    {
+        public (int, int) Apply(int count, ApplyContext context) => (count + 1, count + 1);
+    }
+
+    private sealed class VisitCounter(int level) : RaftStateMachine<long>
+    {
+        public override string Name => "visits";
+
         public override long InitialState => 0;
 
         public override int MaxFeatureLevel => level;
+    }
 
-        public override (long State, long Result) Apply(long count, TCommand command, ApplyContext context) => (count + 1, count + 1);
+    private sealed class SearchCounter : RaftStateMachine<int>
+    {
+        public override string Name => "searches";
+
+        public override int InitialState => 0;
     }
 }

@@ -91,7 +91,7 @@ internal sealed class ServiceNode(int id, string program, ProcessCluster cluster
 
     /// <summary>Proposes a command. The id of the booking is also the idempotency key.</summary>
     public Task<ServiceAnswer> BookAsync(string type, string bookingId, long euros) =>
-        SendAsync($"/bookings?key={bookingId}", $$"""{"$type":"{{type}}","id":"{{bookingId}}","euros":{{euros}}}""");
+        SendAsync($"/bookings?key={bookingId}", $$"""{"type":"{{type}}","id":"{{bookingId}}","euros":{{euros}}}""");
 
     /// <summary>Sends a GET request, or a POST request if there is a body.</summary>
     public Task<ServiceAnswer> SendAsync(string path, string? body = null) =>

@@ -67,7 +67,7 @@ internal sealed class NativeDrill(DrillSite site, string program) : Drill(
         await ExpectLogAsync("Leading with the token", Native);
         await ExpectLogAsync("Reported ", Native);
         await WaitForStatusAsync(Done, "can take 1 more failure", [Native]);
-        await RunToolAsync("parts", Done, "indexers", [Native]);
+        await RunToolAsync("tables", Done, "indexers", [Native]);
         await WaitUntilAsync("it runs a job", () => Task.FromResult(Native.Log.Contains("Closing the books")));
         await RunToolAsync("state", Done, "Mixture", [Native]);
         await RunToolAsync("settings set Limits:MaxItems=many", WrongArguments, "Limits:MaxItems", [Native]);

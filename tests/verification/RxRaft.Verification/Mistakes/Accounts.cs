@@ -20,8 +20,8 @@ internal static class Accounts
         app.Swarm.Eventually(Kept, () => total == 0, within: TimeSpan.FromMinutes(3));
         AddRequests(app, async (bank, _) =>
         {
-            if (!app.IsRight) await bank.ProposeAsync(new(Ada: -1, Bob: 0));
-            var balances = await bank.ProposeAsync(new(Ada: app.IsRight ? -1 : 0, Bob: 1));
+            if (!app.IsRight) await bank.ProposeAsync(new Change(Ada: -1, Bob: 0));
+            var balances = await bank.ProposeAsync(new Change(Ada: app.IsRight ? -1 : 0, Bob: 1));
             total = balances.Ada + balances.Bob;
         });
     }
@@ -44,28 +44,32 @@ internal static class Accounts
 
             async Task PayAsync()
             {
-                var payment = new Amounts(Ada: 1, Bob: 0);
+                var payment = new Change(Ada: 1, Bob: 0);
                 var balances = await (app.IsRight ? bank.ProposeAsync(payment, key) : bank.ProposeAsync(payment));
                 app.Swarm.Assert(Once, balances.Ada <= payments);
             }
         });
     }
 
-    private static void AddRequests(SmallApp app, Func<IRaftClient<Amounts, Amounts, Amounts>, TimeProvider, Task> request) => app.Swarm
-        .WithNodes(services => services.AddRaft(_ => { }, new Bank()))
+    private static void AddRequests(SmallApp app, Func<IRaftClient<Amounts>, TimeProvider, Task> request) => app.Swarm
+        .WithNodes(services => services.AddRaft(_ => { }).AddStateMachine(new Bank()))
         .WithRequests(services =>
-            request(services.GetRequiredService<IRaftClient<Amounts, Amounts, Amounts>>(), services.GetRequiredService<TimeProvider>()));
+            request(services.GetRequiredService<IRaftClient<Amounts>>(), services.GetRequiredService<TimeProvider>()));
 
     private sealed record Amounts(long Ada, long Bob);
 
-    private sealed class Bank : JsonStateMachine<Amounts, Amounts, Amounts>
+    [RaftCommand("change")]
+    private sealed record Change(long Ada, long Bob) : ICommand<Amounts, Amounts>
     {
-        public override Amounts InitialState => new(0, 0);
-
-        public override (Amounts State, Amounts Result) Apply(Amounts balances, Amounts change, ApplyContext context)
+        public (Amounts, Amounts) Apply(Amounts balances, ApplyContext context)
         {
-            var next = new Amounts(balances.Ada + change.Ada, balances.Bob + change.Bob);
+            var next = new Amounts(balances.Ada + Ada, balances.Bob + Bob);
             return (next, next);
         }
+    }
+
+    private sealed class Bank : RaftStateMachine<Amounts>
+    {
+        public override Amounts InitialState => new(0, 0);
     }
 }

@@ -27,9 +27,9 @@ internal static class Mails
     {
         var server = new MailServer(app);
         app.Swarm
-            .WithNodes(services => services.AddSingleton(server).AddSingleton(app).AddRaft(_ => { }, new Club())
-                .AddOutbox<string, Sender>(pending: club => club.Unsent, done: key => new(key)))
-            .WithRequests(services => services.GetRequiredService<IRaftClient<Members, Command, int>>().ProposeAsync(new(SentKey: null)));
+            .WithNodes(services => services.AddSingleton(server).AddSingleton(app).AddRaft(_ => { }).AddStateMachine(
+                new Club(), club => club.AddOutbox<string, Sender>(pending: members => members.Unsent, done: key => new MarkSent(key))))
+            .WithRequests(services => services.GetRequiredService<IRaftClient<Members>>().ProposeAsync(new SignUp()));
     }
 
     private static void MarkBeforeSend(SmallApp app)
@@ -78,14 +78,20 @@ internal static class Mails
 
     private sealed record Members(Outbox<string> Unsent);
 
-    /// <param name="SentKey">Null to sign up.</param>
-    private sealed record Command(string? SentKey);
+    [RaftCommand("sign-up")]
+    private sealed record SignUp : ICommand<Members, int>
+    {
+        public (Members, int) Apply(Members members, ApplyContext context) => (new(members.Unsent.Add("Welcome", context)), 0);
+    }
 
-    private sealed class Club : JsonStateMachine<Members, Command, int>
+    [RaftCommand("sent")]
+    private sealed record MarkSent(string Key) : ICommand<Members, int>
+    {
+        public (Members, int) Apply(Members members, ApplyContext context) => (new(members.Unsent.Remove(Key)), 0);
+    }
+
+    private sealed class Club : RaftStateMachine<Members>
     {
         public override Members InitialState => new(new Outbox<string>("mail"));
-
-        public override (Members State, int Result) Apply(Members club, Command command, ApplyContext context) =>
-            (new(command.SentKey is { } key ? club.Unsent.Remove(key) : club.Unsent.Add("Welcome", context)), 0);
     }
 }

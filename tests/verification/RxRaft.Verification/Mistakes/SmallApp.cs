@@ -66,7 +66,7 @@ internal sealed record SmallApp(Swarm Swarm, bool IsRight, bool Yields)
         }
     }
 
-    private void AddReplicas(Func<Call, Task> work, Action<RaftClusterBuilder> register) => Swarm
+    private void AddReplicas(Func<Call, Task> work, Action<RaftBuilder> register) => Swarm
         .WithNodes(services => services.AddRaft(_ => { }).AddWorkers())
         .WithClients(3, services => register(services.AddSingleton(work).AddRaftClient(_ => { })));
 

@@ -20,7 +20,7 @@ internal static class IdentityFingerprint
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, NodeInfo? info) => info is null
         ? fingerprint.AddWord(0UL)
         : fingerprint.AddWord(info.StartCount).AddStartId(info.StartId).AddStartId(info.Disk.Value).AddWord(info.Cluster.Value)
-            .AddWord(info.LibraryLevel).AddWord(info.GetMaxFeatureLevel(PartLevel.Main)).AddWord(info.HoldUpgrades ? 1 : 0)
+            .AddWord(info.LibraryLevel).AddWord(info.GetMaxFeatureLevel(StateMachineLevel.Main)).AddWord(info.HoldUpgrades ? 1 : 0)
             .AddWord(info.ServesLeaseReads == true).Add(info.ConfiguredTimeouts).Add(info.Timeouts);
 
     public static FingerprintBuilder Add(this FingerprintBuilder fingerprint, ClusterMetadata metadata) => fingerprint

@@ -13,8 +13,8 @@ namespace RxRaft.Verification;
 internal sealed class CrashPointCommand(
     TextWriter output, bool isTerminal, Func<Func<NodeState, Input, Transition>> algorithmFactory, CancellationToken cancellationToken)
 {
-    private readonly CrashPointTest<StringMap, KeyValueCommand, Option<string>> crashPointTest =
-        new(WorkloadDefinitions.KeyValue) { AlgorithmFactory = algorithmFactory };
+    private readonly CrashPointTest<StringMap> crashPointTest =
+        new(Workloads.KeyValue) { AlgorithmFactory = algorithmFactory };
 
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public int Run(SwarmOptions options)

@@ -28,8 +28,8 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
     /// <summary>Creates the algorithm of each run. Tests use variants with planted defects.</summary>
     public Func<Func<NodeState, Input, Transition>> AlgorithmFactory { get; init; } = () => Raft.Step;
 
-    private WorkloadSwarm<StringMap, KeyValueCommand, Option<string>> WorkloadSwarm =>
-        new(WorkloadDefinitions.KeyValue)
+    private WorkloadSwarm<StringMap> WorkloadSwarm =>
+        new(Workloads.KeyValue)
         {
             AlgorithmFactory = AlgorithmFactory,
             FailureDirectory = failureCount < MaxFailureFiles ? FailureDirectory : null,

@@ -106,7 +106,7 @@ internal sealed class SingletonsScenario(
 
     private async Task RevokeAsync(ServiceNode victim)
     {
-        var body = $$"""{"part":"workers","lease":"{{await WaitForLeaseAsync(victim)}}"}""";
+        var body = $$"""{"stateMachine":"workers","lease":"{{await WaitForLeaseAsync(victim)}}"}""";
         var answer = await voters[0].SendAsync(HttpMethod.Put, "/raft/revocation", body, ServiceNode.Token);
         Require(answer.Status is 200 or 204, $"The revocation has failed: {answer}");
     }
@@ -235,8 +235,8 @@ internal sealed class SingletonsScenario(
         var row = Match.Empty;
         await WaitUntilAsync($"{replica} has joined", async () =>
         {
-            var parts = await voters[0].SendAsync(HttpMethod.Get, "/raft/parts", token: ServiceNode.Token);
-            row = Regex.Match(parts.Text, $$"""/{{replica.ProcessId}}"[^\]]*"([0-9a-f-]{36}/\d+)""");
+            var tables = await voters[0].SendAsync(HttpMethod.Get, "/raft/tables", token: ServiceNode.Token);
+            row = Regex.Match(tables.Text, $$"""/{{replica.ProcessId}}"[^\]]*"([0-9a-f-]{36}/\d+)""");
             return row.Success;
         });
         return row.Groups[1].Value;

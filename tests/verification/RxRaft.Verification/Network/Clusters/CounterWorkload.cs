@@ -28,9 +28,8 @@ internal sealed class CounterWorkload
         foreach (var client in clients)
         {
             observed[client] = -1;
-            client.Remote.Observe(Counter.Divided, new(1))
-                .Subscribe(
-                    value => OnValue(client, value.Value), error => World.Fail("An observation does not fail", error.Message));
+            client.Remote.Observe(Counter.Divided.For(new(1)))
+                .Subscribe(value => OnValue(client, value.Value), error => World.Fail("An observation does not fail", error.Message));
         }
     }
 
@@ -41,7 +40,7 @@ internal sealed class CounterWorkload
         var (remote, command) = (World.Pick(clients).Remote, new Padded(World.NextNumber(), World.Pick(0, 0, 100, 10_000)));
         switch (World.Draw(0, 7))
         {
-            case 0 or 1: Track(remote.ReadAsync(Counter.Divided, new(1)), command: null); break;
+            case 0 or 1: Track(remote.ReadAsync(Counter.Divided.For(new(1))), command: null); break;
             case 2: ProposeAndCancel(remote, command); break;
             case 3: Stream(remote); break;
             case 4: ProposeWithKey(command); break;
@@ -72,7 +71,7 @@ internal sealed class CounterWorkload
         observed[client] = value;
     }
 
-    private void ProposeAndCancel(RaftClient<Padded, Padded, Padded> remote, Padded command)
+    private void ProposeAndCancel(PlainClient<Padded, Padded, Padded> remote, Padded command)
     {
         var cancellation = new CancellationTokenSource();
         World.After(World.Draw(0, 30), cancellation.Cancel);
@@ -84,7 +83,7 @@ internal sealed class CounterWorkload
         foreach (var client in clients) Track(client.Remote.ProposeAsync(command, $"key {command.Value}"), command);
     }
 
-    private void Stream(RaftClient<Padded, Padded, Padded> remote)
+    private void Stream(PlainClient<Padded, Padded, Padded> remote)
     {
         var (commands, floor) = (new Queue<Padded>(Enumerable.Range(0, 4).Select(_ => new Padded(World.NextNumber()))), highestReturned);
         openCalls++;

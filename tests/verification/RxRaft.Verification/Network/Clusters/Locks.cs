@@ -35,9 +35,9 @@ internal static class Locks
     private static RaftNode StartNode(TcpTransport transport, RaftNodeOptions options)
     {
         var node = RaftNode.Run(options, LockStateMachine.Instance);
-        var monitor = new LeaseMonitor<LockTable, LockCommand, LockResult>(LockStateMachine.Instance, node.Runtime.Threads.Timers);
-        monitor.Start(node);
-        node.ServeClients(transport, LockStateMachine.Grants);
+        var monitor = new LeaseMonitor<LockTable>(LockStateMachine.Instance, node.Runtime.Threads.Timers);
+        monitor.Start(node.Machines.Get<LockTable>());
+        node.ServeClients(transport);
         return node;
     }
 
@@ -51,15 +51,15 @@ internal static class Locks
         private RaftLockHandle? handle;
         private bool isStopped;
 
-        /// <summary>Like <see cref="RaftLockProvider.Connect"/>, but with the clock of the host and a fixed id.</summary>
+        /// <summary>Like <see cref="RaftLockProvider.Connect"/>, but with the clock of the host.</summary>
         public Holder(Cluster cluster, int number, Action<Holder> onAcquired) : base(cluster.World, number)
         {
             var remote = RaftClient.Connect(CreateOptions(cluster.Founders, timeout: 2_000), LockStateMachine.Instance);
-            var id = new Guid(number, 0, 0, new byte[8]);
-            var renewals = LeaseConnection.ForRemote(remote, LockStateMachine.Instance, Clock);
+            var id = remote.Sender.Pool.Ids.Create();
+            var renewals = LeaseConnection.ForRemote(remote.GetClient<LockTable>(), LockStateMachine.Instance, Clock);
             var options = new LeaseOptions { Lifetime = TimeSpan.FromMilliseconds(Expiry) };
-            var keeper = new LeaseKeeper(renewals, id, $"{id}", options, LockStateMachine.Instance.RenewalsPerLifetime, Clock);
-            var provider = RaftLockProvider.Create(remote, keeper, Metrics, Clock, remote.DisposeAsync);
+            var keeper = new LeaseKeeper(renewals, id, $"{number}", options, LockStateMachine.Instance.RenewalsPerLifetime, Clock);
+            var provider = RaftLockProvider.Create(remote.GetClient<LockTable>(), keeper, Metrics, Clock, remote.DisposeAsync);
             (this.onAcquired, dispose, shared) = (onAcquired, provider.DisposeAsync, provider.CreateLock("shared"));
         }
 

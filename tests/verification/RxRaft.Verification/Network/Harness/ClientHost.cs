@@ -41,15 +41,20 @@ internal abstract class ClientHost(World world, int number) : Host(world, number
 /// <summary>A client of the <see cref="Counter"/>.</summary>
 internal sealed class CounterClient : ClientHost
 {
-    public CounterClient(World world, int number, int[] hosts, double? timeout = null, Counter? version = null) : base(world, number) =>
-        Remote = RaftClient.Connect(CreateOptions(hosts, timeout), version ?? Counter.Plain);
+    public CounterClient(World world, int number, int[] hosts, double? timeout = null, Counter? version = null) : base(world, number)
+    {
+        Connection = RaftClient.Connect(CreateOptions(hosts, timeout), version ?? Counter.Plain);
+        Remote = new(Connection.GetClient<Padded>());
+    }
 
-    public RaftClient<Padded, Padded, Padded> Remote { get; }
+    public RaftClient Connection { get; }
+
+    public PlainClient<Padded, Padded, Padded> Remote { get; }
 
     /// <summary>0 if it has none.</summary>
-    public int Node => (int)Remote.CurrentNode.IfNone(default(NodeId)).Value;
+    public int Node => (int)Connection.CurrentNode.GetValueOrDefault().Value;
 
     public Task<Padded> Propose(int padding = 0) => Remote.ProposeAsync(new(World.NextNumber(), padding));
 
-    protected override ValueTask DisposeClient() => Remote.DisposeAsync();
+    protected override ValueTask DisposeClient() => Connection.DisposeAsync();
 }

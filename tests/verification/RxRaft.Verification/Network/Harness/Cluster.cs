@@ -62,21 +62,22 @@ internal sealed class Cluster(World world, int size)
     /// <summary>Proposes commands at the leader itself, and waits for them.</summary>
     public void Propose(int count = 1, int padding = 0)
     {
-        var node = (RaftNode<Padded, Padded, Padded>)Leader.Node;
+        var node = new PlainNode<Padded, Padded, Padded>(Leader.Node);
         var calls = Enumerable.Range(0, count).Select(_ => node.ProposeAsync(new(world.NextNumber(), padding)));
         world.Await(Task.WhenAll(calls), 2_000, "The leader applies commands");
     }
 
-    private RaftNode<Padded, Padded, Padded> StartCounter(TcpTransport transport, RaftNodeOptions options)
+    private RaftNode StartCounter(TcpTransport transport, RaftNodeOptions options)
     {
         var node = RaftNode.Run(options, new Counter(OnApplied)
         {
-            InitialState = new(0, StatePadding),
+            StatePadding = StatePadding,
             ResultPadding = ResultPadding,
-            MaxFeatureLevel = FeatureLevel,
-            MinClientFeatureLevel = FeatureLevel,
+            MaxLevel = FeatureLevel,
+            MinClientLevel = FeatureLevel,
+            GivenQueries = Queries,
         });
-        node.ServeClients(transport, Queries);
+        node.ServeClients(transport);
         return node;
     }
 

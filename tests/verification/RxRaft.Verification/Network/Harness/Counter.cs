@@ -13,7 +13,7 @@ internal sealed record Padded(long Value, int Padding = 0)
 
 /// <summary>Counts commands. A result is the place of its command in the one true order, so linearizability needs no search.</summary>
 /// <param name="onApplied">Gets the place and the value of each command, at each node.</param>
-internal sealed class Counter(Action<long, long> onApplied) : IStateMachine<Padded, Padded, Padded>, ISerializer<Padded>
+internal sealed class Counter(Action<long, long> onApplied) : PlainStateMachine<Padded, Padded, Padded>, ISerializer<Padded>
 {
     /// <summary>The values of special commands.</summary>
     public const long Throws = -1, HasLongResult = -2, NeedsLevel2 = -3;
@@ -25,24 +25,35 @@ internal sealed class Counter(Action<long, long> onApplied) : IStateMachine<Padd
         new("divided", (state, by) => new(state.Value / by.Value)) { ArgumentSerializer = Plain, ResultSerializer = Plain };
 
     /// <summary>The commands whose place is a multiple of the argument, and the state without padding.</summary>
-    public static readonly FeedFilter<Padded, Padded, Padded, Padded> Multiples =
-        new("multiples", (state, _) => new(state.Value), (_, result, of) => result.Value % of.Value == 0) { ArgumentSerializer = Plain };
+    public static readonly FeedFilter<Padded, Padded> Multiples =
+        new("multiples", (state, _) => new(state.Value), (_, result, of) => ((Padded)result!).Value % of.Value == 0)
+        {
+            ArgumentSerializer = Plain,
+        };
 
-    public Padded InitialState { get; init; } = new(0);
+    public int StatePadding { get; init; }
 
     public int ResultPadding { get; init; }
 
-    public int MinFeatureLevel { get; init; } = 1;
+    public int MinLevel { get; init; } = 1;
 
-    public int MaxFeatureLevel { get; init; } = 1;
+    public int MaxLevel { get; init; } = 1;
 
-    public int MinClientFeatureLevel { get; init; } = 1;
+    public int MinClientLevel { get; init; } = 1;
 
-    public ISerializer<Padded> StateSerializer => this;
+    public override Padded InitialState => new(0, StatePadding);
 
-    public ISerializer<Padded> CommandSerializer => this;
+    public override int MinFeatureLevel => MinLevel;
 
-    public ISerializer<Padded> ResultSerializer => this;
+    public override int MaxFeatureLevel => MaxLevel;
+
+    public override int MinClientFeatureLevel => MinClientLevel;
+
+    public override ISerializer<Padded> StateFormat => this;
+
+    public override ISerializer<Padded> CommandFormat => this;
+
+    public override ISerializer<Padded> ResultFormat => this;
 
     public static ByteString Encode(long value, int padding = 0)
     {
@@ -51,11 +62,11 @@ internal sealed class Counter(Action<long, long> onApplied) : IStateMachine<Padd
         return UnsafeByteOperations.UnsafeWrap(writer.WrittenMemory);
     }
 
-    public int GetFeatureLevel(Padded command) => command.Value == NeedsLevel2 ? 2 : 1;
+    public override int GetFeatureLevel(Padded command) => command.Value == NeedsLevel2 ? 2 : 1;
 
-    public Padded UpgradeState(Padded state, int featureLevel) => state with { Padding = state.Padding + featureLevel - 1 };
+    public override Padded UpgradeState(Padded state, int featureLevel) => state with { Padding = state.Padding + featureLevel - 1 };
 
-    public (Padded State, Padded Result) Apply(Padded state, Padded command, ApplyContext context)
+    public override (Padded State, Padded Result) Apply(Padded state, Padded command, ApplyContext context)
     {
         if (command.Value == Throws) throw new InvalidDataException("The command is meant to fail");
 

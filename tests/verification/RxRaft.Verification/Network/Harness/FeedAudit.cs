@@ -14,7 +14,7 @@ internal sealed class FeedAudit
     public FeedAudit(Cluster cluster, CounterClient client, int step = 1)
     {
         (this.cluster, this.step) = (cluster, step);
-        var feed = step == 1 ? client.Remote.ObserveChanges() : client.Remote.ObserveChanges(Counter.Multiples, new(step));
+        var feed = step == 1 ? client.Remote.ObserveFeed() : client.Remote.Client.ObserveFeed(Counter.Multiples.For(new(step)));
         feed.Subscribe(OnItem, error => World.Fail("A feed does not fail", error.Message));
     }
 
@@ -25,9 +25,9 @@ internal sealed class FeedAudit
 
     private World World => cluster.World;
 
-    private void OnItem(FeedItem<Padded, Padded, Padded> item)
+    private void OnItem(FeedItem<Padded> item)
     {
-        if (item is FeedItem<Padded, Padded, Padded>.Reset reset)
+        if (item is FeedItem<Padded>.Reset reset)
         {
             World.Check(
                 reset.State.Value >= place && reset.State.Padding == (step == 1 ? cluster.StatePadding : 0), "A reset has the state");
@@ -35,13 +35,12 @@ internal sealed class FeedAudit
             if (place >= 0) Resets++;
             place = reset.State.Value;
         }
-        else if (item is FeedItem<Padded, Padded, Padded>.Applied applied)
+        else if (item is FeedItem<Padded>.Applied { Command: Plain<Padded>(var command) } applied)
         {
             place = (place / step + 1) * step;
-            World.Check(applied.Command.Value == cluster.Order.ElementAtOrDefault((int)place - 1), "A feed is in order, without a gap");
-            World.Check(applied.HasResult ? applied.Result.Value == place : applied.Command.Value < 0, "A feed has the results");
-            World.Check(
-                applied.Command.Value > 0 || applied.MissingResultReason.IfNone("").Contains("cannot send"), "A loss has its reason");
+            World.Check(command.Value == cluster.Order.ElementAtOrDefault((int)place - 1), "A feed is in order, without a gap");
+            World.Check(applied.HasResult ? ((Padded)applied.Result!).Value == place : command.Value < 0, "A feed has the results");
+            World.Check(command.Value > 0 || applied.MissingResultReason?.Contains("cannot send") is true, "A loss has its reason");
             World.Check(item.Position.Index.Value > index, "Each command has its own position");
         }
 

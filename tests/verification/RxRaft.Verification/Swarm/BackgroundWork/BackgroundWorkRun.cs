@@ -45,7 +45,7 @@ internal sealed class BackgroundWorkRun
         };
         outbox = new(random.Fork(), detail => Fail(OutboxCheck.Property, detail));
         stateMachine = new(outbox.OnJobAdded);
-        timers = new(stateMachine.CommandSerializer, random.Fork(), () => scheduler.Now, detail => Fail(TimerCheck.Property, detail));
+        timers = new(stateMachine.CommandFormat, random.Fork(), () => scheduler.Now, detail => Fail(TimerCheck.Property, detail));
     }
 
     /// <summary>The algorithm. Tests use variants with planted defects.</summary>
@@ -182,7 +182,7 @@ internal sealed class BackgroundWorkRun
             _ => new(JobAction.AddJobs, id, Text: random.NextBool(0.5) ? "a" : "b"),
         };
         timers.OnProposing(command, maxClockRate: 1 + plan.Options.MaxClockDrift / 2);
-        _ = cluster.GetNode<JobState, JobCommand, bool>(node).TryProposeAsync(command);
+        _ = cluster.GetPlainNode<JobState, JobCommand, bool>(node).TryProposeAsync(command);
     }
 
     private void RequireAllDone(SimulatedCluster cluster)
@@ -199,7 +199,7 @@ internal sealed class BackgroundWorkRun
 
     /// <returns>The leader's state; null unless there is a leader that has applied its whole log.</returns>
     private static JobState? GetSettledState(SimulatedCluster cluster) =>
-        cluster.Leader is { } leader && cluster.GetNode<JobState, JobCommand, bool>(leader).LatestState is var (index, state)
+        cluster.Leader is { } leader && cluster[leader].Machines.Get<JobState>().LatestState is var (index, state)
             && index == cluster.GetState(leader).Log.LastIndex ? state : null;
 
     private bool HasDueTimers(JobState state) =>

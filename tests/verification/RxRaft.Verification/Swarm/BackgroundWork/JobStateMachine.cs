@@ -23,20 +23,16 @@ internal sealed record JobCommand(JobAction Action, int Id = 0, long Ticks = 0, 
 
 /// <summary>A state machine with timers of both kinds and an outbox.</summary>
 /// <param name="onJobAdded">Gets each new item of a committed command, and the one before it in its group. Every node calls it.</param>
-internal sealed class JobStateMachine(Action<OutboxItem<int>, OutboxItem<int>?> onJobAdded) : JsonStateMachine<JobState, JobCommand, bool>
+internal sealed class JobStateMachine(Action<OutboxItem<int>, OutboxItem<int>?> onJobAdded) : PlainStateMachine<JobState, JobCommand, bool>
 {
     /// <summary>Some plans send snapshots in tiny chunks, so the state must stay small.</summary>
     private const int MaxTimers = 5, MaxJobs = 6;
 
     public override JobState InitialState => new([], new Outbox<int>("job"));
 
-    public override Option<Timer<JobCommand>> GetNextTimer(JobState state) => state.Timers.IsEmpty
-        ? None
-        : state.Timers
-            .Select(timer => timer.IsWallClock
-                ? new Timer<JobCommand>(new DateTimeOffset(timer.Due, TimeSpan.Zero), new(JobAction.Fire, timer.Id))
-                : new Timer<JobCommand>(new TimeSpan(timer.Due), new(JobAction.Fire, timer.Id)))
-            .Aggregate((first, second) => first.Or(second));
+    public override RaftTimer<JobState>? GetNextTimer(JobState state) => Earliest([.. state.Timers.Select(timer => timer.IsWallClock
+        ? At(new DateTimeOffset(timer.Due, TimeSpan.Zero), new JobCommand(JobAction.Fire, timer.Id))
+        : At(new TimeSpan(timer.Due), new JobCommand(JobAction.Fire, timer.Id)))]);
 
     /// <remarks>Unlike a real state machine, it does not ask whether a timer is due: that would hide one that fires early.</remarks>
     public override (JobState State, bool Result) Apply(JobState state, JobCommand command, ApplyContext context)

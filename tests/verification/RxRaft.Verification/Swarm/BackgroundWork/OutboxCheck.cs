@@ -51,17 +51,17 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
         latestOfGroups.Clear();
         cluster.Events.OfType<SimulationEvent.Started>().Subscribe(started =>
         {
-            var node = cluster.GetNode<JobState, JobCommand, bool>(started.Node);
-            var runner = new OutboxRunner<JobState, JobCommand, bool, int>(
-                node, state => state.Jobs, key => new(JobAction.RemoveJob, Text: key),
+            var node = cluster[started.Node];
+            var runner = new OutboxRunner<JobState, int>(
+                node.Machines.Get<JobState>(), state => state.Jobs,
+                key => new Plain<JobState, JobCommand, bool>(new(JobAction.RemoveJob, Text: key)),
                 (item, work, cancelled) => Handle(cluster, node, item, Term.FromFencingToken(work.FencingToken), cancelled), settings,
                 new(node.Runtime.Report, drainTimeout: settings.HandlerTimeout), (_, _, _) => { });
             _ = node.RunWhileLeaderAsync((work, lost) => runner.RunAsync(Term.FromFencingToken(work.FencingToken), lost));
         });
     }
 
-    private Task Handle(
-        SimulatedCluster cluster, RaftNode<JobState, JobCommand, bool> node, OutboxItem<int> item, Term term, CancellationToken cancelled)
+    private Task Handle(SimulatedCluster cluster, RaftNode node, OutboxItem<int> item, Term term, CancellationToken cancelled)
     {
         if ((FindProblem(cluster, node, term) ?? FindDisorder(item)) is { } problem)
             fail($"{node.Id} began {item.Key} in {term} {problem}");
@@ -89,13 +89,14 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
         cluster.Schedule(duration, () => cluster.Network.ReconnectNode(node));
     }
 
-    private string? FindProblem(SimulatedCluster cluster, RaftNode<JobState, JobCommand, bool> node, Term term)
+    private string? FindProblem(SimulatedCluster cluster, RaftNode node, Term term)
     {
         var state = cluster.GetState(node.Id);
         var hasLease = cluster.IsRunning(node.Id) && cluster[node.Id] == node && state.CurrentTerm == term
             && state.LeaseEnd.Exists(end => cluster.GetRemainingTime(node.Id, end) > TimeSpan.Zero);
         return !hasLease ? "without the lease"
-            : node.LatestState.Index < ((Role.Leader)state.Role).TermStartIndex ? "before it had applied an entry of that term"
+            : node.Machines.Get<JobState>().LatestState.Index < ((Role.Leader)state.Role).TermStartIndex
+                ? "before it had applied an entry of that term"
             : MustBePaused ? "in a clone that no operator had started"
             : null;
     }

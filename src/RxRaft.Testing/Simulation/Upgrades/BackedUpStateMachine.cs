@@ -1,0 +1,60 @@
+using System.Buffers;
+using System.IO;
+using System.Linq;
+
+namespace RxRaft.Testing;
+
+/// <summary>The data of one state machine in a backup.</summary>
+internal sealed class BackedUpStateMachine
+{
+    private readonly RaftLog log;
+    private readonly ReadOnlySequence<byte> snapshot;
+    private readonly string machineName;
+    private readonly int number;
+
+    /// <param name="file">Must stay open while this object is used.</param>
+    /// <exception cref="InvalidBackupException">The file is not a backup of this state machine.</exception>
+    public BackedUpStateMachine(Stream file, string path, string machineName)
+    {
+        this.machineName = machineName;
+        log = BackupFile.Read(file, path, onProgress: _ => { }).Log;
+        var start = file.Position;
+        snapshot = file.AsLazySequence().Slice(start, log.Snapshot.Size);
+        number = log.Configuration.Metadata.FindMachineNumber(machineName).Case as int?
+            ?? throw new InvalidBackupException(
+                path, $"has no data of {StateMachineLevel.Describe(machineName)}: take a backup after its first use");
+        CommandCount = Entries.Count(entry => entry.Payload is Payload.Command && Concerns(entry));
+    }
+
+    public int CommandCount { get; }
+
+    public int FeatureLevel => log.Configuration.Metadata.GetFeatureLevel(machineName);
+
+    /// <summary>The entries after the snapshot, of all state machines.</summary>
+    public LogEntries Entries => log.EntriesAfter(log.Snapshot.LastIncluded.Index);
+
+    /// <summary>Whether an entry is for this state machine, or for all.</summary>
+    public bool Concerns(LogEntry entry) => entry.Payload.MachineNumber.IfNone(number) == number;
+
+    /// <summary>Returns the state before the first of the <see cref="Entries"/>. Throws if this version cannot read it.</summary>
+    public ReplicatedStateBuilder<TState, RaftResult> Restore<TState>(IStateMachine<TState> version)
+    {
+        if (snapshot.IsEmpty)
+            return new(ReplicatedState.CreateInactive(version, log.Snapshot, clocks: default)) { MachineName = machineName };
+
+        var (section, isOwn) = FindSection();
+        if (isOwn) return new(ReplicatedStateFormat.Read(version, section, out _)) { MachineName = machineName };
+
+        var bytes = new SequenceReader<byte>(section);
+        var clocks = ReplicatedStateFormat.ReadHeader(ref bytes);
+        return new(ReplicatedState.CreateInactive(version, log.Snapshot, clocks)) { MachineName = machineName };
+    }
+
+    /// <summary>Returns the section of this state machine. If it became active later, any other one: all have the same clocks.</summary>
+    private (ReadOnlySequence<byte> Section, bool IsOwn) FindSection()
+    {
+        var names = log.Snapshot.Configuration.Metadata.ActiveMachines.Select(active => active.Name).ToList();
+        var sections = SnapshotSections.Split(snapshot, names.Count);
+        return names.Contains(machineName) ? (sections[names.IndexOf(machineName)], true) : (sections[0], false);
+    }
+}

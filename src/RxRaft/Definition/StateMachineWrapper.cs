@@ -1,0 +1,55 @@
+using System.Collections.Generic;
+
+namespace RxRaft;
+
+/// <summary>A state machine that forwards every member to another one. Checks and simulated faults override some of them.</summary>
+internal abstract class StateMachineWrapper<TState> : RaftStateMachine<TState>
+{
+    private readonly RaftStateMachine<TState> inner;
+
+    protected StateMachineWrapper(RaftStateMachine<TState> inner) : base(inner) => this.inner = inner;
+
+    public sealed override string Name => inner.Name;
+
+    public sealed override IEnumerable<RaftQuery> Queries => inner.Queries;
+
+    public sealed override TState InitialState => inner.InitialState;
+
+    internal override ISerializer<TState> StateSerializer => inner.StateSerializer;
+
+    internal override ISerializer<ICommand<TState>> CommandSerializer => inner.CommandSerializer;
+
+    internal override ISerializer<RaftResult> ResultSerializer => inner.ResultSerializer;
+
+    public sealed override bool AllowsMutableTypes => inner.AllowsMutableTypes;
+
+    public override int MaxFeatureLevel => inner.MaxFeatureLevel;
+
+    public sealed override int MinFeatureLevel => inner.MinFeatureLevel;
+
+    public sealed override int MinClientFeatureLevel => inner.MinClientFeatureLevel;
+
+    internal override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context) =>
+        inner.Apply(state, command, context);
+
+    public sealed override (TState State, TResult Result) Apply<TResult>(
+        TState state, ICommand<TState, TResult> command, ApplyContext context)
+    {
+        var (next, result) = Apply(state, (ICommand<TState>)command, context);
+        return (next, result.Unwrap<TResult>());
+    }
+
+    internal override int GetNeededLevel(ICommand<TState> command) => inner.GetNeededLevel(command);
+
+    public sealed override bool FreesMemory(ICommand<TState> command) => inner.FreesMemory(command);
+
+    public override TState UpgradeState(TState state, int featureLevel) => inner.UpgradeState(state, featureLevel);
+
+    public override TState ApplyRestore(TState state, bool isClone, ApplyContext context) => inner.ApplyRestore(state, isClone, context);
+
+    public override RaftTimer<TState>? GetNextTimer(TState state) => inner.GetNextTimer(state);
+
+    public override object? GetComparedValue(TState state) => inner.GetComparedValue(state);
+
+    protected sealed override ISerializer<T>? CreateSerializer<T>() => ((ISerializerSource)inner).CreateSerializer<T>();
+}

@@ -1,0 +1,164 @@
+using System.Collections.Generic;
+using System.Runtime.CompilerServices;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>The client of one state machine, at a node or in another process. Only its channel differs. Thread-safe.</summary>
+internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamContext
+{
+    private readonly CommandProposer<ICommand<TState>, RaftResult> proposer;
+    private readonly CommandStreams<ICommand<TState>, RaftResult> streams;
+    private readonly INodeTelemetry? telemetry;
+
+    public StateMachineClient(IStateChannel<TState> channel)
+    {
+        (Channel, telemetry) = (channel, channel.Telemetry);
+        proposer = new(channel.Commands);
+        streams = new(channel.Commands, telemetry is null ? null : MeasureAttempt);
+    }
+
+    public IStateChannel<TState> Channel { get; }
+
+    public IRaftObservable<TState> States => LazyInitializer.EnsureInitialized(ref field, Channel.ObserveStates);
+
+    public bool CanBlock => Channel.CanBlock;
+
+    public Task<TResult> ProposeAsync<TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken = default) =>
+        StartProposal(command, key: null, RaftResult.Select<TResult>, onTimeout: null, cancellationToken);
+
+    public Task<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default) =>
+        StartProposal(command, CheckKey(idempotencyKey), RaftResult.Select<TResult>, onTimeout: null, cancellationToken);
+
+    public Task<object?> ProposeAsync(ICommand<TState> command, CancellationToken cancellationToken = default) =>
+        StartProposal(command, key: null, RaftResult.SelectValue, onTimeout: null, cancellationToken);
+
+    public Task<object?> ProposeAsync(ICommand<TState> command, string idempotencyKey, CancellationToken cancellationToken = default) =>
+        StartProposal(command, CheckKey(idempotencyKey), RaftResult.SelectValue, onTimeout: null, cancellationToken);
+
+    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command) =>
+        CreateProposal(command, key: null, RaftResult.Select<TResult>);
+
+    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, string idempotencyKey) =>
+        CreateProposal(command, CheckKey(idempotencyKey), RaftResult.Select<TResult>);
+
+    public IObservable<object?> Propose(ICommand<TState> command) => CreateProposal(command, key: null, RaftResult.SelectValue);
+
+    public IObservable<object?> Propose(ICommand<TState> command, string idempotencyKey) =>
+        CreateProposal(command, CheckKey(idempotencyKey), RaftResult.SelectValue);
+
+    public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
+        SelectAll(streams.Propose(commands), static result => result.Unwrap<TResult>());
+
+    public IAsyncEnumerable<object?> ProposeInOrder(IAsyncEnumerable<ICommand<TState>> commands) =>
+        SelectAll(streams.Propose(commands), static result => result.Value);
+
+    public IAsyncEnumerable<TResult> ProposeResumable<TResult>(
+        string name, Func<long, IAsyncEnumerable<ICommand<TState, TResult>>> getRemaining) =>
+        SelectAll(streams.Resume(name, getRemaining), static result => result.Unwrap<TResult>());
+
+    public IAsyncEnumerable<object?> ProposeResumable(string name, Func<long, IAsyncEnumerable<ICommand<TState>>> getRemaining) =>
+        SelectAll(streams.Resume(name, getRemaining), static result => result.Value);
+
+    public Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default) => streams.Forget(name, cancellationToken);
+
+    /// <summary>Makes one attempt of a command. After an unknown outcome, a second call may apply the command again.</summary>
+    /// <exception cref="OperationCanceledException">The wait was cancelled; the command may still be applied.</exception>
+    /// <exception cref="ObjectDisposedException">The node or client had stopped before the call.</exception>
+    public Task<RequestOutcome<RaftResult>> TryProposeAsync(ICommand<TState> command, CancellationToken cancellationToken = default) =>
+        telemetry.MeasureAttempt(command, value => proposer.TryPropose(value, cancellationToken));
+
+    public Task<T> ReadAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
+        Channel.ReadAsync(Prepare(view), cancellationToken);
+
+    public IObservable<T> Read<T>(IRaftView<TState, T> view)
+    {
+        var prepared = Prepare(view);
+        return Channel.Observables.Request(token => Channel.ReadAsync(prepared, token), key: prepared, nameof(Read));
+    }
+
+    public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) => Channel.ReadStateAsync(cancellationToken);
+
+    public Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
+        Channel.ReadStaleAsync(Prepare(view), cancellationToken);
+
+    public Task<(LogIndex Index, TState State)> ReadStaleStateAsync(CancellationToken cancellationToken = default) =>
+        Channel.ReadStaleStateAsync(cancellationToken);
+
+    public IRaftObservable<T> Observe<T>(IRaftView<TState, T> view) => Channel.Observe(Prepare(view));
+
+    public IObservable<FeedItem<TState>> ObserveFeed(FeedPosition? after = null, bool allowReset = true) =>
+        ObserveFeed(filter: default(QueryCall?), after, allowReset);
+
+    public IObservable<FeedItem<TState>> ObserveFeed(FeedSelection<TState> filter, FeedPosition? after = null, bool allowReset = true) =>
+        ObserveFeed(Prepare(filter), after, allowReset);
+
+    public IAsyncEnumerable<FeedItem<TState>> ReadFeedAsync(
+        FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>
+        Channel.ReadFeedAsync(filter: null, after, allowReset, cancellationToken);
+
+    public IAsyncEnumerable<FeedItem<TState>> ReadFeedAsync(
+        FeedSelection<TState> filter, FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>
+        Channel.ReadFeedAsync(Prepare(filter), after, allowReset, cancellationToken);
+
+    public void ReportFailure(string stream, Exception failure) => Channel.ReportFailure(stream, failure);
+
+    private static string CheckKey(string idempotencyKey)
+    {
+        CommandKey.ThrowIfInvalid(idempotencyKey);
+        return idempotencyKey;
+    }
+
+    private static async IAsyncEnumerable<T> SelectAll<T>(
+        IAsyncEnumerable<RaftResult> results, Func<RaftResult, T> select,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        await foreach (var result in results.WithCancellation(cancellationToken).ConfigureAwait(false)) yield return select(result);
+    }
+
+    private PreparedView<TState, T> Prepare<T>(IRaftView<TState, T> view) => new(view, Channel.Serializers);
+
+    private QueryCall Prepare(FeedSelection<TState> filter)
+    {
+        ArgumentNullException.ThrowIfNull(filter);
+        return filter.CreateCall(Channel.Serializers);
+    }
+
+    private IObservable<FeedItem<TState>> ObserveFeed(QueryCall? filter, FeedPosition? after, bool allowReset) =>
+        Channel.Observables.Protect(
+            Channel.ObserveFeed(filter, after, allowReset), key: filter?.Definition ?? new object(), nameof(ObserveFeed));
+
+    /// <summary>A stream has no call for each command, so its attempts are measured, like those of remote clients.</summary>
+    private void MeasureAttempt(StreamCommand<RaftResult> command)
+    {
+        if (telemetry is { MeasuresProposals: true } or { ProposalLatency: not null })
+            _ = telemetry.MeasureAttempt(command, static attempt => attempt.ObserveAttempt());
+    }
+
+    private IObservable<T> CreateProposal<T>(ICommand<TState> command, string? key, Func<Type, RaftResult, T> select)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        return Channel.Observables.Propose(onTimeout => StartProposal(command, key, select, onTimeout, CancellationToken.None));
+    }
+
+    private Task<T> StartProposal<T>(
+        ICommand<TState> command, string? key, Func<Type, RaftResult, T> select, TimeoutHandler? onTimeout,
+        CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        var sample = telemetry?.ProposalLatency?.Start();
+        var result = telemetry is { MeasuresProposals: true }
+            ? MeasureProposal(command, key, select, onTimeout, cancellationToken)
+            : proposer.Propose(command, key, select, onTimeout, cancellationToken);
+        sample?.StopAfter(result);
+        return result;
+    }
+
+    // A separate method, so that calls without telemetry allocate no closure.
+    private Task<T> MeasureProposal<T>(
+        ICommand<TState> command, string? key, Func<Type, RaftResult, T> select, TimeoutHandler? onTimeout,
+        CancellationToken cancellationToken) =>
+        telemetry!.MeasureProposal(() => proposer.Propose(command, key, select, onTimeout, cancellationToken));
+}

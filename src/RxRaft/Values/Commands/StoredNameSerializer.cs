@@ -1,0 +1,76 @@
+using System.Buffers;
+using System.Collections.Generic;
+using System.Linq;
+using System.Text.Json;
+
+namespace RxRaft;
+
+/// <summary>Converts the commands of one type, or their results, without the stored name.</summary>
+internal abstract class ContentSerializer<T>
+{
+    /// <summary>The declared type of the command or result.</summary>
+    public abstract Type Type { get; }
+
+    /// <summary>Null if the application has chosen another format.</summary>
+    public abstract JsonSerializerOptions? JsonOptions { get; }
+
+    public abstract void Write(T value, IBufferWriter<byte> writer);
+
+    /// <param name="isAnswer">See <see cref="AnswerReader"/>.</param>
+    public abstract T Read(ReadOnlyMemory<byte> bytes, bool isAnswer);
+}
+
+/// <summary>Converts any command of a state machine, or any result, with the command's stored name. Thread-safe.</summary>
+/// <remarks>
+/// The bytes are <c>{"deposit":</c>, the content and <c>}</c>. So they are JSON if the content is, and the format of one type does not
+/// depend on that of the others.
+/// </remarks>
+internal sealed class StoredNameSerializer<TState, T> : ISerializer<T>, IAnswerSerializer<T>
+{
+    private readonly CommandTable<TState> table;
+    private readonly Func<T, Type> getCommandType;
+    private readonly Entry[] entries;
+    private readonly Dictionary<Type, Entry> byType;
+
+    public StoredNameSerializer(
+        CommandTable<TState> table, Func<T, Type> getCommandType, Func<CommandKind<TState>, ContentSerializer<T>> createContent)
+    {
+        (this.table, this.getCommandType) = (table, getCommandType);
+        entries = [.. table.Kinds.Select(kind =>
+            new Entry(kind, [.. "{\""u8, .. JsonEncodedText.Encode(kind.Name).EncodedUtf8Bytes, .. "\":"u8], createContent(kind)))];
+        byType = entries.ToDictionary(entry => entry.Kind.Type);
+    }
+
+    public IEnumerable<(string Name, ContentSerializer<T> Content)> Contents => entries.Select(entry => (entry.Kind.Name, entry.Content));
+
+    public void Serialize(T value, IBufferWriter<byte> writer)
+    {
+        var type = getCommandType(value);
+        var entry = byType.TryGetValue(type, out var known) ? known : throw table.CreateUnknown(type);
+        writer.Write(entry.Start);
+        entry.Content.Write(value, writer);
+        writer.Write("}"u8);
+    }
+
+    public T Deserialize(ReadOnlyMemory<byte> bytes) => Read(bytes, isAnswer: false);
+
+    public T ReadAnswer(ReadOnlyMemory<byte> bytes) => Read(bytes, isAnswer: true);
+
+    /// <remarks>Every node reads every command. So the usual wrapper is removed without parsing.</remarks>
+    private T Read(ReadOnlyMemory<byte> bytes, bool isAnswer)
+    {
+        var span = bytes.Span;
+        foreach (var entry in entries)
+            if (span.StartsWith(entry.Start) && span.EndsWith("}"u8)) return entry.Content.Read(bytes[entry.Start.Length..^1], isAnswer);
+
+        // A client in another language may write spaces or escapes.
+        span = span.TrimEnd(" \t\r\n"u8);
+        var reader = new Utf8JsonReader(span);
+        if (!span.EndsWith("}"u8) || !reader.Read() || !reader.Read() || reader.TokenType != JsonTokenType.PropertyName)
+            throw new JsonException("A command or result needs an object whose only member has the stored name of the command");
+
+        return byType[table[reader.GetString()!].Type].Content.Read(bytes[(int)reader.BytesConsumed..(span.Length - 1)], isAnswer);
+    }
+
+    private sealed record Entry(CommandKind<TState> Kind, byte[] Start, ContentSerializer<T> Content);
+}
