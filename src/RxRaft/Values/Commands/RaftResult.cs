@@ -7,21 +7,22 @@ namespace RxRaft;
 /// <remarks>Two are equal if their commands have the same type, and their values are equal.</remarks>
 internal readonly record struct RaftResult
 {
-    // A node keeps millions of results for its feed and its idempotency keys. An object for each number would slow the garbage collector.
-    // So a small value is in these bits, and all results of its command share one holder.
-    private readonly Holder? holder;
+    // A node keeps millions of results for its feed and its idempotency keys. An extra object for each would slow the garbage collector.
+    // So a small value is in the bits, and the reference is a SmallValues that all results of its command share.
+    // Any other value is the reference itself, and the bits are the handle of its command's type.
+    private readonly object? reference;
     private readonly long bits;
 
-    private RaftResult(Holder holder, long bits) => (this.holder, this.bits) = (holder, bits);
+    private RaftResult(object? reference, long bits) => (this.reference, this.bits) = (reference, bits);
 
     /// <summary>What the command's <c>Apply</c> has returned.</summary>
-    public object? Value => holder?.Box(bits);
+    public object? Value => reference is SmallValues small ? small.Box(bits) : reference;
 
-    public Type CommandType => holder?.CommandType ?? throw new InvalidOperationException("No command has returned this result");
+    public Type CommandType => FindCommandType() ?? throw new InvalidOperationException("No command has returned this result");
 
     /// <inheritdoc/>
-    public bool Equals(RaftResult other) => (holder == other.holder && bits == other.bits)
-        || (holder?.CommandType == other.holder?.CommandType && Equals(Value, other.Value));
+    public bool Equals(RaftResult other) => (reference == other.reference && bits == other.bits)
+        || (FindCommandType() == other.FindCommandType() && Equals(Value, other.Value));
 
     /// <inheritdoc/>
     public override int GetHashCode() => Value?.GetHashCode() ?? 0;
@@ -30,19 +31,18 @@ internal readonly record struct RaftResult
     public override string ToString() => $"{Value}";
 
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(RaftResult))]     // for ObjectSizes
-    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(Holder<>))]
     public static RaftResult Create<TCommand, TResult>(TResult value)
     {
-        if (!FitsIntoBits<TResult>()) return new(new Holder<TCommand, TResult>(value), 0);
+        if (!FitsIntoBits<TResult>()) return new(value, typeof(TCommand).TypeHandle.Value);
 
         var bits = 0L;
         Unsafe.As<long, TResult>(ref bits) = value;
-        return new(Holder<TCommand, TResult>.Shared, bits);
+        return new(SmallValues<TCommand, TResult>.Instance, bits);
     }
 
     /// <summary>Returns whether the result of any state machine may keep objects alive.</summary>
     public static bool MayHoldObjects<TResult>(TResult result) =>
-        RuntimeHelpers.IsReferenceOrContainsReferences<TResult>() && result is not RaftResult { holder.IsShared: true };
+        RuntimeHelpers.IsReferenceOrContainsReferences<TResult>() && result is not RaftResult { reference: SmallValues or null };
 
     /// <summary>Returns the value for the caller that has proposed a type of command.</summary>
     /// <exception cref="ArgumentException">It is the result of another type of command.</exception>
@@ -51,7 +51,10 @@ internal readonly record struct RaftResult
     /// <inheritdoc cref="Select"/>
     public static object? SelectValue(Type command, RaftResult result) => result.RequireCommand(command).Value;
 
-    public TResult Unwrap<TResult>() => ((Holder<TResult>)holder!).Read(bits);
+    public TResult Unwrap<TResult>() => reference is SmallValues<TResult> ? SmallValues<TResult>.Read(bits) : (TResult)reference!;
+
+    private Type? FindCommandType() =>
+        reference is SmallValues small ? small.CommandType : Type.GetTypeFromHandle(RuntimeTypeHandle.FromIntPtr((nint)bits));
 
     private RaftResult RequireCommand(Type command) => command == CommandType ? this : throw new ArgumentException(
         $"The result belongs to a {CommandType.Name}, not to a {command.Name}. If both were proposed with the same idempotency key, "
@@ -59,27 +62,23 @@ internal readonly record struct RaftResult
 
     private static bool FitsIntoBits<T>() => !RuntimeHelpers.IsReferenceOrContainsReferences<T>() && Unsafe.SizeOf<T>() <= sizeof(long);
 
-    private abstract class Holder
+    private abstract class SmallValues
     {
         public abstract Type CommandType { get; }
-
-        public abstract bool IsShared { get; }
 
         public abstract object? Box(long bits);
     }
 
-    private abstract class Holder<TResult>(TResult value) : Holder
+    private abstract class SmallValues<TResult> : SmallValues
     {
-        public override bool IsShared => FitsIntoBits<TResult>();
-
-        public TResult Read(long bits) => FitsIntoBits<TResult>() ? Unsafe.As<long, TResult>(ref bits) : value;
+        public static TResult Read(long bits) => Unsafe.As<long, TResult>(ref bits);
 
         public override object? Box(long bits) => Read(bits);
     }
 
-    private sealed class Holder<TCommand, TResult>(TResult value) : Holder<TResult>(value)
+    private sealed class SmallValues<TCommand, TResult> : SmallValues<TResult>
     {
-        public static readonly Holder<TCommand, TResult> Shared = new(default!);
+        public static readonly SmallValues<TCommand, TResult> Instance = new();
 
         public override Type CommandType => typeof(TCommand);
     }
