@@ -28,6 +28,8 @@ internal sealed class StateMeter<TState>(
     /// <summary>One slow sample must not hide the growth of the next seconds.</summary>
     private static readonly TimeSpan MaxSamplePause = TimeSpan.FromMilliseconds(500);
 
+    private static readonly TimeSpan MaxQuickSample = TimeSpan.FromMilliseconds(1);
+
     private readonly Lock gate = new();
     private readonly SerialDisposable timer = new(), sampleTimer = new();
     private readonly Random random = new(Seed: 0);
@@ -35,10 +37,10 @@ internal sealed class StateMeter<TState>(
     private TState? latest;
     private long size, maxGrowth, maxGrowthOfWalk, lastGrowth;
     private (long Commands, long NewBytes) unsampled;
-    private (TState Before, TState After) candidate;
+    private Lazy<(double Growth, TimeSpan Duration)>? candidate;
     private double growthPerByte;
     private volatile bool isOutrun;
-    private TimeSpan lastEnd = -MinLongPause, lastDuration, restorePauseEnd, nextSample, plannedStart = TimeSpan.MaxValue;
+    private TimeSpan lastEnd = -MinLongPause, lastDuration, restorePauseEnd, nextSample, lastSampleDuration, plannedStart = TimeSpan.MaxValue;
     private bool hasChanged, isRunning, isSampling, hasUnmeasuredRestore;
 
     /// <summary>
@@ -75,7 +77,7 @@ internal sealed class StateMeter<TState>(
         lock (gate)
         {
             unsampled = (unsampled.Commands + commands, unsampled.NewBytes + newBytes);
-            if (random.NextInt64(unsampled.Commands) < commands) candidate = (before, after);
+            if (random.NextInt64(unsampled.Commands) < commands) ReplaceCandidate(before, after);
             PlanSample();
         }
     }
@@ -128,6 +130,17 @@ internal sealed class StateMeter<TState>(
         timer.Disposable = timers.Schedule(Durations.Max(TimeSpan.Zero, start - clock.Elapsed), () => background.Schedule(Walk));
     }
 
+    /// <remarks>A quick sample is taken at once. While it waited, each garbage collection would have to copy its two old states.</remarks>
+    private void ReplaceCandidate(TState before, TState after)
+    {
+        var sample = candidate = new(() =>
+        {
+            var start = clock.Elapsed;
+            return (ValueGrowth.Measure(before, after), clock.Elapsed - start);
+        });
+        if (lastSampleDuration < MaxQuickSample && !timer.IsDisposed) background.Schedule(() => _ = sample.Value);
+    }
+
     private void PlanSample()
     {
         if (isSampling || unsampled.Commands == 0 || timer.IsDisposed) return;
@@ -139,17 +152,16 @@ internal sealed class StateMeter<TState>(
 
     private void Sample()
     {
-        TState before, after;
+        Lazy<(double, TimeSpan)> sample;
         long commands, newBytes;
-        lock (gate) ((before, after), (commands, newBytes), candidate, unsampled) = (candidate, unsampled, default, default);
+        lock (gate) (sample, (commands, newBytes), candidate, unsampled) = (candidate!, unsampled, null, default);
 
-        var start = clock.Elapsed;
-        var uncounted = Math.Clamp(ValueGrowth.Measure(before, after) * commands - newBytes, 0, memory.Limit);
-        var end = clock.Elapsed;
+        var (growth, duration) = sample.Value;
+        var uncounted = Math.Clamp(growth * commands - newBytes, 0, memory.Limit);
         lock (gate)
         {
-            nextSample = end + Durations.Min(MaxSamplePause, Durations.Max(MinShortPause, SamplePause * (end - start)));
-            isSampling = false;
+            nextSample = clock.Elapsed + Durations.Min(MaxSamplePause, Durations.Max(MinShortPause, SamplePause * duration));
+            (lastSampleDuration, isSampling) = (duration, false);
             if (hasChanged) maxGrowth += (long)uncounted;
             else if (isRunning) maxGrowthOfWalk += (long)uncounted;
             PredictSize();

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Runtime.CompilerServices;
 using Microsoft.Reactive.Testing;
 
 namespace RxRaft.Tests;
@@ -149,6 +150,28 @@ public sealed class StateMeterTests : IDisposable
         }
 
         Assert.InRange(walks, 2, 9);
+    }
+
+    [Fact]
+    public void Quick_sample_keeps_no_old_state_during_the_pause()
+    {
+        using var shared = new StateMeter<object>("", _ => 1, memory, scheduler, scheduler);
+        Offer();
+        scheduler.AdvanceBy(TimeSpan.TicksPerMillisecond);
+
+        var old = Offer();
+        scheduler.AdvanceBy(TimeSpan.TicksPerMillisecond);
+
+        GC.Collect();
+        Assert.False(old.IsAlive);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference Offer()
+        {
+            var before = new string('x', 10);
+            shared.OfferSample(before, after: "", commands: 1, newBytes: 1);
+            return new(before);
+        }
     }
 
     [Fact]
