@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -62,6 +63,8 @@ public sealed record NodeStatus
     public int SnapshotFeatureLevel { get; init; } = 1;
 
     /// <summary>At a leader, the last entry that each other member is known to have stored. Empty at other nodes.</summary>
+    /// <remarks>JSON leaves it out, because a <see cref="NodeId"/> cannot be a key there.</remarks>
+    [JsonIgnore]
     public IReadOnlyDictionary<NodeId, LogIndex> MatchIndexes { get; init => field = value.ToValueDictionary(); } = NoMatchIndexes;
 
     /// <summary>The problems that need an operator, oldest first. Empty if there are none.</summary>
