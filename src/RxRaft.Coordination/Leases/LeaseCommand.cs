@@ -79,6 +79,14 @@ public sealed record LeaseResult
     /// <summary>The gaps of the lease from the token on that the holder knows. Only it can compare them with all its tokens.</summary>
     [JsonInclude]
     internal Arr<TokenGap> Gaps { get; init; }
+
+    /// <inheritdoc/>
+    // The equality of Arr would scan all assemblies, which delays the check of a snapshot by a second.
+    public bool Equals(LeaseResult? other) => other is not null && (Refusal, IsOutdated) == (other.Refusal, other.IsOutdated)
+        && Changes.SequenceEqual(other.Changes) && Gone.SequenceEqual(other.Gone) && Gaps.SequenceEqual(other.Gaps);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Refusal, IsOutdated, Changes.Count);
 }
 
 /// <param name="Version">Nothing happens if the lease has another <see cref="LeaseEntry.Version"/> by now.</param>

@@ -89,6 +89,12 @@ internal sealed record PartitionReport(string Group, int Number, long Token)
 internal sealed record WorkerResult(Option<string> Problem, JobAnswer? Job = null, Arr<MemberRefusal> Refusals = default)
 {
     public static readonly WorkerResult Done = new(Option<string>.None);
+
+    /// <remarks>The equality of LanguageExt's types would scan all assemblies, which delays the check of a snapshot by a second.</remarks>
+    public bool Equals(WorkerResult? other) =>
+        other is not null && Equals(Problem.Case, other.Problem.Case) && Job == other.Job && Refusals.SequenceEqual(other.Refusals);
+
+    public override int GetHashCode() => HashCode.Combine(Problem.Case, Job);
 }
 
 internal sealed record MemberRefusal(Guid Member, string Problem);

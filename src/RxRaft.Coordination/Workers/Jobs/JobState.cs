@@ -149,6 +149,12 @@ internal sealed record JobAnswer(JobPosition Position, OpenOccurrence? Run, Date
     public JobContext? CreateRun() => Run is { Attempt: { } attempt }
         ? new(Run.Occurrence, attempt.Token) { Attempt = attempt.Number, LastCompleted = LastCompleted, IsManual = Run.Author is not null }
         : null;
+
+    /// <inheritdoc cref="WorkerResult.Equals(WorkerResult?)"/>
+    public bool Equals(JobAnswer? other) => other is not null
+        && (Position, Run, LastCompleted) == (other.Position, other.Run, other.LastCompleted) && Recorded.SequenceEqual(other.Recorded);
+
+    public override int GetHashCode() => Position.GetHashCode();
 }
 
 /// <summary>What the owner of a job observes while it waits.</summary>
