@@ -40,7 +40,8 @@ internal sealed class StateMeter<TState>(
     private Lazy<(double Growth, TimeSpan Duration)>? candidate;
     private double growthPerByte;
     private volatile bool isOutrun;
-    private TimeSpan lastEnd = -MinLongPause, lastDuration, restorePauseEnd, nextSample, lastSampleDuration, plannedStart = TimeSpan.MaxValue;
+    private TimeSpan lastEnd = -MinLongPause, lastDuration, restorePauseEnd, plannedStart = TimeSpan.MaxValue;
+    private TimeSpan nextSample, lastSampleDuration;
     private bool hasChanged, isRunning, isSampling, hasUnmeasuredRestore;
 
     /// <summary>

@@ -29,7 +29,7 @@ internal static class UnhandledOutboxes
 
         throw new ArgumentException(
             $"The outbox {place} has no handler, so its items would wait forever: "
-                + $"in a host, write AddStateMachine(machine, added => added.AddOutbox<{type.GenericTypeArguments[0].Name}, THandler>(...))",
+                + $"in a host, call AddStateMachine(machine, added => added.AddOutbox<{type.GenericTypeArguments[0].Name}, THandler>(...))",
             nameof(stateMachine));
     }
 

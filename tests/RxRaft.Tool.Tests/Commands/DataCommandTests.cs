@@ -117,7 +117,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
 
         (await Run("revoke", "workers", unknown)).Fails(ExitCode.Refused, "has no lease");
         (await Run("revoke", "settings", unknown)).Fails(ExitCode.Refused, "has no state machine 'settings' with leases");
-        (await Run("revoke", "workers", "invoices")).Fails(ExitCode.Usage, "a lease as its tables show it");
+        (await Run("revoke", "workers", "invoices")).Fails(ExitCode.Usage, "the id of a lease from its tables");
     }
 
     [Fact]
