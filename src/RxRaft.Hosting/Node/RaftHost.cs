@@ -194,7 +194,7 @@ internal sealed class RaftHost(
         }
         catch (Exception)
         {
-            // All who wait for the start have got it.
+            // Start has ended the NodeStart, so the pending waits report the failure.
         }
     }
 
