@@ -173,7 +173,7 @@ public sealed class TypedCommandTests : IDisposable
         public (Tally, T) Apply(Tally tally, ApplyContext context) => (tally, Value);
     }
 
-    [RaftCommand("reset", FeatureLevel = 2)]
+    [RaftCommand("reset"), FeatureLevel(Added = 2)]
     private readonly record struct Reset : ICommand<Tally, string?>
     {
         public (Tally, string?) Apply(Tally tally, ApplyContext context) => (new(0), null);

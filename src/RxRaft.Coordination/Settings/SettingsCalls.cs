@@ -34,7 +34,7 @@ internal sealed class SettingsCalls(IRaftClient<SettingsState> client, SettingsV
     /// <inheritdoc cref="StateCall{TState}"/>
     public Either<RequestOutcome.Rejected, byte[]> Answer(SettingsState state, ReadOnlyMemory<byte> request, ClientAccess caller)
     {
-        var command = SettingsStateMachine.Sign(SettingsStateMachine.Instance.CommandSerializer.Deserialize(request), caller);
+        var command = SettingsStateMachine.Sign(SettingsStateMachine.Instance.CommandSerializer.ReadRequest(request), caller);
         if (command is SettingsCommand.Reject reject)
         {
             var hasEffect = !ReferenceEquals(command.Apply(state, context: default).State, state);

@@ -1,7 +1,5 @@
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
-using System.Linq;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace RxRaft;
@@ -62,13 +60,17 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     // The serializers are created at their first use, because CreateSerializer may need what a derived constructor sets.
     internal virtual ISerializer<TState> StateSerializer =>
-        field ??= CreateSerializer<TState>() ?? SystemTextJsonSerializer<TState>.ForState(JsonOptions, GetInitialStates);
+        field ??= CreateSerializer<TState>() ?? SystemTextJsonSerializer<TState>.ForState(JsonOptions);
 
     internal virtual ISerializer<ICommand<TState>> CommandSerializer => field ??= CreateForCommands();
 
     internal virtual ISerializer<RaftResult> ResultSerializer => field ??= CreateForResults();
 
+    internal override StateMachineContract Contract => field ??= StateMachineContract.Read(this);
+
     internal CommandTable<TState> Commands => commands;
+
+    StateMachineContract IStateMachine<TState>.Contract => Contract;
 
     CommandTable<TState> IStateMachine<TState>.Commands => commands;
 
@@ -93,10 +95,10 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
         return command.Apply(state, context);
     }
 
-    /// <summary>Returns the feature level that this command needs, such as for a new member. By default 1.</summary>
+    /// <summary>Returns the feature level that a command needs if it has a serializer or converter of your own. By default 1.</summary>
     /// <remarks>
-    /// Until that level and the command's <see cref="RaftCommandAttribute.FeatureLevel"/> are active, the command is rejected. Runs on the
-    /// thread of the caller that proposes the command.
+    /// Until that level is active, the command is rejected. For JSON, the level follows from each <see cref="FeatureLevelAttribute"/> that
+    /// the command uses. Runs on the thread of the caller that proposes the command.
     /// </remarks>
     public virtual int GetFeatureLevel(ICommand<TState> command) => 1;
 
@@ -184,22 +186,27 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     (TState State, RaftResult Result) IStateMachine<TState, ICommand<TState>, RaftResult>.Apply(
         TState state, ICommand<TState> command, ApplyContext context) => Apply(state, command, context);
 
-    int IStateMachine<TState>.GetNeededLevel(ICommand<TState> command) => GetNeededLevel(command);
+    CommandLevels IStateMachine<TState>.GetLevels(ICommand<TState> command) => GetLevels(command);
 
     bool IStateMachine<TState>.IsEssential(ICommand<TState> command) => IsEssential(command);
 
     ISerializer<T>? ISerializerSource.CreateSerializer<T>() => CreateSerializer<T>();
 
     /// <summary>Applies a command whose type of result is not known, as a node does.</summary>
-    internal virtual (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context) =>
-        commands[command.GetType()].Apply(this, state, command, context);
-
-    /// <inheritdoc cref="IStateMachine{TState}.GetNeededLevel"/>
-    internal virtual int GetNeededLevel(ICommand<TState> command)
+    internal virtual (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
-        var kind = commands[command.GetType()];
-        var level = Math.Max(kind.FeatureLevel, GetFeatureLevel(command));
-        return kind.MayContainCommands ? FindCommandsIn(command).Select(GetNeededLevel).Append(level).Max() : level;
+        // A command may have been on its way when the level rose.
+        if (context.FeatureLevel >= Contract.FirstValueRemoval && GetDeclaredLevels(command).FindRemoval(context.FeatureLevel) is { } problem)
+            throw new NotSupportedException(problem);
+
+        return commands[command.GetType()].Apply(this, state, command, context);
+    }
+
+    /// <inheritdoc cref="IStateMachine{TState}.GetLevels"/>
+    internal virtual CommandLevels GetLevels(ICommand<TState> command)
+    {
+        var declared = GetDeclaredLevels(command);
+        return declared with { Needed = Math.Max(declared.Needed, GetFeatureLevel(command)) };
     }
 
     /// <inheritdoc cref="IStateMachine{TState}.IsEssential"/>
@@ -232,12 +239,16 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// </remarks>
     protected virtual ISerializer<T>? CreateSerializer<T>() => null;
 
-    private static IEnumerable<ICommand<TState>> FindCommandsIn(object value)
+    private CommandLevels GetDeclaredLevels(ICommand<TState> command)
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();        // a cycle must not end the process
-        var shape = ValueShape.For(value.GetType());
-        var members = shape.Members.Select(member => member.Read(value)).Concat(shape.GetItems?.Invoke(value).Cast<object?>() ?? []);
-        return members.OfType<object>().SelectMany(member => member is ICommand<TState> command ? [command] : FindCommandsIn(member));
+        var kind = commands[command.GetType()];
+        if (Contract.Commands.HighestLevel == 1) return new(Needed: 1);
+
+        var part = Contract.Commands.Find(kind.Name)!;
+        if (part.Type!.HighestLevel == 1) return new(part.Levels.Added, part);
+
+        var data = StoredData.Inspect(CommandSerializer, command, Contract.Commands, level: 1);
+        return new(data.AddedPart?.Levels.Added ?? 1, data.RemovedPart);
     }
 
     private StoredNameSerializer<TState, ICommand<TState>> CreateForCommands() =>
@@ -245,14 +256,6 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     private StoredNameSerializer<TState, RaftResult> CreateForResults() =>
         new(commands, static result => result.CommandType, kind => kind.CreateResultSerializer(this));
-
-    /// <summary>Returns the initial state at each feature level, from the lowest one.</summary>
-    private IEnumerable<TState> GetInitialStates()
-    {
-        var state = InitialState;
-        yield return state;
-        for (var level = MinFeatureLevel + 1; level <= MaxFeatureLevel; level++) yield return state = UpgradeState(state, level);
-    }
 }
 
 /// <summary>Returns the command of a remote client as it enters the log, or refuses it. Runs at the node that receives it.</summary>

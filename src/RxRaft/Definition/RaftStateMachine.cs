@@ -40,13 +40,14 @@ public abstract class RaftStateMachine
     /// </remarks>
     public virtual bool AllowsMutableTypes => false;
 
-    /// <summary>The highest feature level that this program supports, inclusive. By default 1.</summary>
+    /// <summary>
+    /// The highest feature level that this program supports, inclusive. By default the highest in a <see cref="FeatureLevelAttribute"/>, or 1.
+    /// </summary>
     /// <remarks>
-    /// Raise it with every change that an older program would apply differently: a new command, member or rule. Keep the old behaviour for
-    /// lower values of <see cref="ApplyContext.FeatureLevel"/>. The cluster activates a level when all members support it, unless
-    /// <see cref="ProtocolOptions.HoldUpgrades"/> holds it back.
+    /// Override it for a changed rule, and keep the old rule for lower values of <see cref="ApplyContext.FeatureLevel"/>. The cluster
+    /// activates a level when all members support it, unless <see cref="ProtocolOptions.HoldUpgrades"/> holds it back.
     /// </remarks>
-    public virtual int MaxFeatureLevel => 1;
+    public virtual int MaxFeatureLevel => Math.Max(MinFeatureLevel, Contract.HighestLevel);
 
     /// <summary>The lowest feature level whose rules this program still contains, from 1. By default 1.</summary>
     /// <remarks>
@@ -56,18 +57,21 @@ public abstract class RaftStateMachine
     public virtual int MinFeatureLevel => 1;
 
     /// <summary>
-    /// The <see cref="MaxFeatureLevel"/> that remote clients need once this level is active. By default <see cref="MinFeatureLevel"/>.
+    /// The <see cref="MaxFeatureLevel"/> that remote clients need once this level is active. By default <see cref="MinFeatureLevel"/>, or
+    /// the highest level that removes a member, because an older client would still rely on that member.
     /// </summary>
     /// <remarks>
-    /// Raise it with a level whose results or states older clients cannot read, or that retires a command which they send. Their requests
-    /// are then rejected with <see cref="RejectionCause.ClientTooOld"/>. New members in JSON do not need that: clients skip them.
+    /// Requests of older clients are rejected with <see cref="RejectionCause.ClientTooOld"/>. Otherwise such a client skips new members, and
+    /// gets an error for a new value of an enum, derived type or command. Raise it if a serializer of your own gives no such error.
     /// </remarks>
-    public virtual int MinClientFeatureLevel => MinFeatureLevel;
+    public virtual int MinClientFeatureLevel => Math.Max(MinFeatureLevel, Contract.LastMemberRemoval);
 
     /// <inheritdoc cref="ISerializerSource.JsonOptions"/>
     internal abstract JsonSerializerOptions JsonOptions { get; }
 
     internal abstract Type StateType { get; }
+
+    internal abstract StateMachineContract Contract { get; }
 
     /// <summary>The name in the protocol, where that of the main state machine is empty.</summary>
     internal string ProtocolName => Name == ClientPermissions.Main ? StateMachineLevel.Main : Name;

@@ -21,6 +21,8 @@ internal abstract class StateMachineWrapper<TState> : RaftStateMachine<TState>
 
     internal override ISerializer<RaftResult> ResultSerializer => inner.ResultSerializer;
 
+    internal sealed override StateMachineContract Contract => inner.Contract;
+
     public sealed override bool AllowsMutableTypes => inner.AllowsMutableTypes;
 
     public override int MaxFeatureLevel => inner.MaxFeatureLevel;
@@ -39,7 +41,7 @@ internal abstract class StateMachineWrapper<TState> : RaftStateMachine<TState>
         return (next, result.Unwrap<TResult>());
     }
 
-    internal override int GetNeededLevel(ICommand<TState> command) => inner.GetNeededLevel(command);
+    internal override CommandLevels GetLevels(ICommand<TState> command) => inner.GetLevels(command);
 
     public sealed override bool FreesMemory(ICommand<TState> command) => inner.FreesMemory(command);
 

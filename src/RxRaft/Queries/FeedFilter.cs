@@ -65,7 +65,7 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
         ReadOnlyMemory<byte> argument, QuerySerializers serializers)
     {
         var serializer = serializers.ForArgument(this);
-        var value = serializer.Deserialize(argument);
+        var value = serializer.ReadRequest(argument);
         return new(state => selectState(state, value), (command, result) => includes(command, result.Value, value))
         {
             Keyed = getKeys is null ? null : (ChangeKey.CreateChecked(value, serializer.Deserialize(argument)), getKeys),

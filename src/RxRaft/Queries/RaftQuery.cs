@@ -155,7 +155,7 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
 
     internal override LiveResult BindResult(Fingerprint argument, QuerySerializers serializers)
     {
-        var value = serializers.ForArgument(this).Deserialize(argument.Bytes);
+        var value = serializers.ForArgument(this).ReadRequest(argument.Bytes);
         var copy = Rules is [] ? value : serializers.ForArgument(this).Deserialize(argument.Bytes);
         var keys = new List<ChangeKey>(Rules.Length);
         foreach (var rule in Rules)
@@ -173,7 +173,7 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
 
     internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument, QuerySerializers serializers)
     {
-        var value = serializers.ForArgument(this).Deserialize(argument);
+        var value = serializers.ForArgument(this).ReadRequest(argument);
         return (state, writer) => serializers.ForResult(this).Serialize(Read((TState)state!, value), writer);
     }
 

@@ -9,7 +9,7 @@ namespace RxRaft;
 internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<TState> stateMachine)
     : ICommandChannel<ICommand<TState>, RaftResult>
 {
-    private readonly Func<Reply, RaftResult> decodeResult = reply => stateMachine.ResultSerializer.ReadAnswer(reply.Value.Value_.Memory);
+    private readonly Func<Reply, RaftResult> decodeResult = reply => stateMachine.ResultSerializer.Deserialize(reply.Value.Value_.Memory);
 
     public IRequestChannel Requests => sender;
 
@@ -24,7 +24,7 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
     public PreparedCommand Prepare(ICommand<TState> command, string? idempotencyKey)
     {
         var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
-        return new(bytes.Memory, PreparedCommand.GetFeatureLevel(stateMachine, command))
+        return new(bytes.Memory, PreparedCommand.GetLevels(stateMachine, command).Needed)
         {
             Key = idempotencyKey is null ? null : new(idempotencyKey, Now),
         };

@@ -44,7 +44,7 @@ internal sealed class LocalChannel<TState>(
         if (gate.TryEnd(command, command.Prepared.IsEssential, command.Prepared.Key?.Text, requests)) return;
 
         if (command.Session is null) command.OnOutcome(new RequestOutcome<RaftResult>.NotLeader(None));
-        else if (command.Prepared.FindMissingLevel(node.State, machineName) is null) Submit(command);
+        else if (command.Prepared.FindLevelProblem(node.State, machineName) is null) Submit(command);
         else CheckLevelAndSubmit(command);
     }
 
@@ -57,7 +57,7 @@ internal sealed class LocalChannel<TState>(
         command.ContinueAfter(requests.Confirm(command.Deadline, command.CancellationToken), read =>
         {
             if (read is not RequestOutcome<bool>.Applied) command.EndUnsent(read);
-            else if (command.Prepared.FindMissingLevel(node.State, machineName) is not { } reason) Submit(command);
+            else if (command.Prepared.FindLevelProblem(node.State, machineName) is not { } reason) Submit(command);
             else command.OnOutcome(new RequestOutcome<RaftResult>.Rejected(RejectionCause.UnsupportedFeatureLevel, reason));
         });
 }

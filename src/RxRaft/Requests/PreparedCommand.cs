@@ -10,6 +10,9 @@ namespace RxRaft;
 /// <param name="FeatureLevel">The level that must be active before the command may enter the log.</param>
 internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int FeatureLevel)
 {
+    /// <inheritdoc cref="CommandLevels.Removed"/>
+    public ContractPart? Removed { get; init; }
+
     /// <summary>Null if the caller gave none.</summary>
     public CommandKey? Key { get; init; }
 
@@ -23,16 +26,18 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         IStateMachine<TState> stateMachine, ICommand<TState> command, RequestQueue queue, ReadOnlyMemory<byte> source = default)
     {
         var bytes = Serialize(stateMachine.CommandSerializer, command, queue, source);
-        return new(bytes, GetFeatureLevel(stateMachine, command)) { IsEssential = stateMachine.IsEssential(command) };
+        var (level, removed) = GetLevels(stateMachine, command);
+        return new(bytes, level) { Removed = removed, IsEssential = stateMachine.IsEssential(command) };
     }
 
-    /// <summary>Returns the level that a command needs, according to the program that has created or read it.</summary>
+    /// <summary>Returns the levels of a command, according to the program that has created or read it.</summary>
     /// <exception cref="InvalidOperationException">That program does not support the level.</exception>
-    public static int GetFeatureLevel<TState>(IStateMachine<TState> stateMachine, ICommand<TState> command)
+    public static CommandLevels GetLevels<TState>(IStateMachine<TState> stateMachine, ICommand<TState> command)
     {
-        var level = Math.Max(stateMachine.MinFeatureLevel, stateMachine.GetNeededLevel(command));
+        var (needed, removed) = stateMachine.GetLevels(command);
+        var level = Math.Max(stateMachine.MinFeatureLevel, needed);
         return level <= stateMachine.MaxFeatureLevel
-            ? level
+            ? new(level, removed)
             : throw new InvalidOperationException(
                 $"The command needs feature level {level}, but MaxFeatureLevel is {stateMachine.MaxFeatureLevel}: raise it");
     }
@@ -52,11 +57,12 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>Returns the <see cref="IdempotencyKey.Hash"/> of a caller's key.</summary>
     public static UInt128 Hash(string text) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
-    /// <summary>Says why the cluster cannot take the command yet; null if it can. Committed levels never fall, so null is final.</summary>
-    public string? FindMissingLevel(NodeState state, string machineName) =>
+    /// <summary>Says why the cluster cannot take the command at its committed level; null if it can.</summary>
+    public string? FindLevelProblem(NodeState state, string machineName) =>
         FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.GetFeatureLevel(machineName)
             ? UpgradeText.DescribeInactiveLevel(state, FeatureLevel, machineName)
-            : null;
+        : Removed is null ? null
+        : new CommandLevels(FeatureLevel, Removed).FindRemoval(state.CommittedMetadata.GetFeatureLevel(machineName));
 
     /// <exception cref="ArgumentException">The serializer has thrown the inner exception.</exception>
     private static ReadOnlyMemory<byte> Serialize<T>(ISerializer<T> serializer, T command, RequestQueue queue, ReadOnlyMemory<byte> source)

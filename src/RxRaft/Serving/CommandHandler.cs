@@ -31,7 +31,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         }
 
         var prepared = (PreparedCommand)accepted;
-        if (!IsOwn(command.Session) || prepared.FindMissingLevel(node.State, node.MachineName) is not null)
+        if (!IsOwn(command.Session) || prepared.FindLevelProblem(node.State, node.MachineName) is not null)
             return CheckAgainAndEnqueueAsync(command, prepared, target, cancellationToken);
 
         Enqueue(command, prepared, target, cancellationToken);
@@ -84,7 +84,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         if (machine.FindTooOld(scope.Client) is { } tooOld) return tooOld;
         if (FindMalformedField(command) is { } problem) return new Rejected(RejectionCause.InvalidRequest, problem);
 
-        var read = Prepare(command, scope.Access);
+        var read = Prepare(command, scope);
         return read.IsRight ? CheckSize((PreparedCommand)read) : read;
     }
 
@@ -99,15 +99,15 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
     }
 
     /// <summary>Only a command that this node can read may enter the log. Otherwise all nodes would stop applying.</summary>
-    /// <remarks>The client's level counts, too. An old node can read a new value of an enum, but does not know that it is new.</remarks>
-    private Either<Rejected, PreparedCommand> Prepare(Command command, ClientAccess client)
+    /// <remarks>The client's level counts, too. With a serializer of the application, an old node may not see that a value is new.</remarks>
+    private Either<Rejected, PreparedCommand> Prepare(Command command, RequestScope scope)
     {
         if (command.FeatureLevel > node.StateMachine.MaxFeatureLevel) return new PreparedCommand(Bytes: default, command.FeatureLevel);
 
         try
         {
-            var value = node.StateMachine.CommandSerializer.Deserialize(command.Command_.Memory) ?? throw new FormatException("It is null");
-            if (admit?.Invoke(value, client) is { } admitted)
+            var value = Read(command.Command_.Memory, scope.Client) ?? throw new FormatException("It is null");
+            if (admit?.Invoke(value, scope.Access) is { } admitted)
             {
                 if (admitted.IsLeft) return (Rejected)admitted;
 
@@ -128,6 +128,12 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         }
     }
 
+    /// <remarks>A client that still supports a level which this program has dropped may send the members that were removed since.</remarks>
+    private ICommand<TState>? Read(ReadOnlyMemory<byte> bytes, ClientVersion client) =>
+        client.MinFeatureLevel > 0 && client.MinFeatureLevel < node.StateMachine.MinFeatureLevel
+            ? node.StateMachine.CommandSerializer.Deserialize(bytes)
+            : node.StateMachine.CommandSerializer.ReadRequest(bytes);
+
     /// <summary>Whether a session can be one of this state machine. Its id decides which state machine gets a command.</summary>
     private bool IsOwn(Session session)
     {
@@ -144,7 +150,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         if (read is RequestOutcome<bool>.Unknown) target.Send(() => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" });
         else if (read is not RequestOutcome<bool>.Applied) target.Send(() => machine.CreateFailure(read));
         else if (!IsOwn(command.Session)) target.Send(() => new() { SessionExpired = new() });
-        else if (prepared.FindMissingLevel(node.State, node.MachineName) is { } reason)
+        else if (prepared.FindLevelProblem(node.State, node.MachineName) is { } reason)
             target.Reject(new(RejectionCause.UnsupportedFeatureLevel, reason));
         else Enqueue(command, prepared, target, cancellationToken);
         machine.Requests.ProcessQueue();

@@ -76,6 +76,7 @@ internal sealed class EntryApplier<TState>(
             for (var next = Math.Max(level, machine.MinFeatureLevel) + 1; next <= machine.MaxFeatureLevel; next++)
             {
                 upgraded = machine.UpgradeState(upgraded, next);
+                verifier.VerifyLevel(upgraded, next);
                 verifier.VerifyWithoutSnapshot(upgraded);
                 machine.GetNextTimer(upgraded);     // it must not throw at any level
             }

@@ -54,8 +54,26 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
 
     /// <summary>Writes a snapshot. <see cref="VerifyState"/> must follow.</summary>
     /// <returns>The stored results that were left out, because they would not be restored.</returns>
-    public Option<DroppedResults> Write(ReplicatedState<TState, RaftResult> state, IBufferWriter<byte> writer) =>
-        ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyResult);
+    /// <exception cref="SerializationLossException">The state uses something of a higher level, which the last release cannot read.</exception>
+    public Option<DroppedResults> Write(ReplicatedState<TState, RaftResult> state, IBufferWriter<byte> writer)
+    {
+        var level = Math.Max(state.FeatureLevel, stateMachine.MinFeatureLevel);
+        if (stateMachine.Contract.State.HighestLevel > level && Inspect(state.State, level).DescribeEarlyUse(level) is { } problem)
+            throw new SerializationLossException(problem);
+
+        return ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyResult);
+    }
+
+    /// <summary>Checks the result of <c>UpgradeState</c> against the contract of its level.</summary>
+    /// <exception cref="SerializationLossException">It uses something that is added later, or is removed.</exception>
+    public void VerifyLevel(TState state, int level)
+    {
+        var contract = stateMachine.Contract;
+        if (contract.State.HighestLevel <= level && contract.FirstValueRemoval > level) return;
+
+        var data = Inspect(state, level);
+        if ((data.DescribeEarlyUse(level) ?? data.DescribeLateUse(level)) is { } problem) throw new SerializationLossException(problem);
+    }
 
     /// <summary>Writes a snapshot into memory, and checks it.</summary>
     /// <inheritdoc cref="Write" path="/returns"/>
@@ -84,6 +102,9 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
         stateMachine.StateSerializer.Serialize(state, buffer);
         Verify(state, buffer.Length, buffer.Complete());
     }
+
+    private StoredData Inspect(TState state, int level) =>
+        StoredData.Inspect(stateMachine.StateSerializer, state, stateMachine.Contract.State, level);
 
     /// <param name="kept">The serialized state; null to stop before it is read back.</param>
     private void Verify(TState state, long length, ReadOnlySequence<byte>? kept)

@@ -95,7 +95,8 @@ internal sealed class StateCopy<TState>(
 
     private ulong ComputeValueDigest() => ValueDigest.Compute(stateMachine.GetComparedValue(state.State));
 
-    private ulong ComputeDataDigest() => SerializedDigest.Compute(stateMachine.StateSerializer, state.State);
+    private ulong ComputeDataDigest() =>
+        StoredData.Inspect(stateMachine.StateSerializer, state.State, stateMachine.Contract.State, state.FeatureLevel).Digest;
 
     private Option<T> TryForReplay<T>(Func<T> compute)
     {

@@ -17,9 +17,9 @@ internal static class StateMachineValidation
             if (KeptTypes.IsNative) stateMachine.InspectAllTypes();
             else ImplicitTypeClasses.Prepare(typeof(TState));
             stateMachine.RequireImmutableTypes();
+            stateMachine.RequireValidFeatureLevels();
             stateMachine.RequireSerializableState();
             stateMachine.RequireConstantInitialState();
-            stateMachine.RequireValidFeatureLevels();
         }
         catch (TypeNotKeptException failure)
         {
@@ -99,16 +99,23 @@ internal static class StateMachineValidation
         }
     }
 
-    /// <exception cref="ArgumentException">The state machine has no feature level, or not that of a command.</exception>
+    /// <exception cref="ArgumentException">The state machine has no feature level, or not that of an attribute.</exception>
     public static void RequireValidFeatureLevels<TState>(this IStateMachine<TState> stateMachine)
     {
         var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
         if (min < 1 || min > max)
             throw new ArgumentException($"MinFeatureLevel is {min}: it must be from 1 to MaxFeatureLevel, {max}", nameof(stateMachine));
-        if (stateMachine.Commands.Kinds.FirstOrDefault(kind => kind.FeatureLevel > max) is { } command)
-            throw new ArgumentException(
-                $"{command.Type.Name} needs feature level {command.FeatureLevel}, but MaxFeatureLevel is {max}: raise it",
-                nameof(stateMachine));
+
+        foreach (var part in stateMachine.Contract.AllParts)
+        {
+            if (part.Levels.Added < 1 || part.Levels.Removed <= part.Levels.Added)
+                throw new ArgumentException(
+                    $"{part.Source} exists at no feature level: Added must be at least 1, and Removed above it", nameof(stateMachine));
+            if (part.HighestLevel > max)
+                throw new ArgumentException(
+                    $"{part.Source} has the feature level {part.HighestLevel}, but MaxFeatureLevel is {max}: raise it, or delete the override",
+                    nameof(stateMachine));
+        }
     }
 
     /// <summary>Finds a type that is not kept now, and not when the first value has it.</summary>

@@ -78,12 +78,12 @@ public abstract class PlainStateMachine<TState, TCommand, TResult>(JsonSerialize
     private static TCommand Unwrap(ICommand<TState> command) => ((Plain<TCommand>)command).Value;
 
     private sealed class Converting<T, TValue>(ISerializer<TValue> inner, Func<T, TValue> unwrap, Func<TValue, T> wrap)
-        : ISerializer<T>, IAnswerSerializer<T>
+        : ISerializer<T>, IRequestSerializer<T>
     {
         public void Serialize(T value, IBufferWriter<byte> writer) => inner.Serialize(unwrap(value), writer);
 
         public T Deserialize(ReadOnlyMemory<byte> bytes) => wrap(inner.Deserialize(bytes));
 
-        public T ReadAnswer(ReadOnlyMemory<byte> bytes) => wrap(inner.ReadAnswer(bytes));
+        public T ReadRequest(ReadOnlyMemory<byte> bytes) => wrap(inner.ReadRequest(bytes));
     }
 }

@@ -23,15 +23,15 @@ public sealed class StoredCommandTests
     [InlineData("""{"add":{"Amount":1},"add":{"Amount":1}}""")]
     [InlineData("{}")]
     public void Command_is_not_read_with_a_loss(string json) =>
-        Assert.Throws<JsonException>(() => new Tallies(typeof(Add)).CommandSerializer.Deserialize(Encoding.UTF8.GetBytes(json)));
+        Assert.Throws<JsonException>(() => new Tallies(typeof(Add)).CommandSerializer.ReadRequest(Encoding.UTF8.GetBytes(json)));
 
     [Fact]
     public void Command_needs_the_level_of_a_command_inside_it()
     {
         var machine = new Tallies(typeof(Reset), typeof(Returning<Seq<ICommand<Tally>>>));
 
-        Assert.Equal(1, machine.GetNeededLevel(new Returning<Seq<ICommand<Tally>>>(Empty)));
-        Assert.Equal(2, machine.GetNeededLevel(new Returning<Seq<ICommand<Tally>>>(Seq1<ICommand<Tally>>(new Reset()))));
+        Assert.Equal(1, machine.GetLevels(new Returning<Seq<ICommand<Tally>>>(Empty)).Needed);
+        Assert.Equal(2, machine.GetLevels(new Returning<Seq<ICommand<Tally>>>(Seq1<ICommand<Tally>>(new Reset()))).Needed);
     }
 
     private static string Write<T>(ISerializer<T> serializer, T value)
@@ -55,7 +55,7 @@ public sealed class StoredCommandTests
         public (Tally, T) Apply(Tally tally, ApplyContext context) => (tally, Value);
     }
 
-    [RaftCommand("reset", FeatureLevel = 2)]
+    [RaftCommand("reset"), FeatureLevel(Added = 2)]
     private readonly record struct Reset : ICommand<Tally, string?>
     {
         public (Tally, string?) Apply(Tally tally, ApplyContext context) => (new(0), null);

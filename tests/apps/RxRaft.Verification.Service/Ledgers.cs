@@ -49,7 +49,7 @@ internal sealed class LedgerV2(Action beforeApply) : Ledger(beforeApply, typeof(
             (state.Add(new(Id, checked(Euros * 100) - (context.FeatureLevel >= 2 ? 1 : 0))), state.Count);
     }
 
-    [RaftCommand("withdrawal", FeatureLevel = 2)]
+    [RaftCommand("withdrawal"), FeatureLevel(Added = 2)]
     private sealed record Withdrawal(string Id, long Euros) : ICommand<Bookings, int>
     {
         public (Bookings, int) Apply(Bookings state, ApplyContext context) => (state.Add(new(Id, -checked(Euros * 100))), state.Count);

@@ -58,12 +58,13 @@ internal sealed class ProgramVersions<TState> : IProgramVersions
         public override int MaxFeatureLevel => maxLevel;
 
         /// <remarks>It counts instead of looking at the command, so that it also suits a workload that always sends the same one.</remarks>
-        internal override int GetNeededLevel(ICommand<TState> command)
+        internal override CommandLevels GetLevels(ICommand<TState> command)
         {
-            var level = maxLevel == versions.NewLevel && ++proposalCount % 4 == 0 ? maxLevel : base.GetNeededLevel(command);
+            var declared = base.GetLevels(command);
+            var level = maxLevel == versions.NewLevel && ++proposalCount % 4 == 0 ? maxLevel : declared.Needed;
             var bytes = GetBytes(command);
             versions.neededLevels[bytes] = Math.Min(level, versions.neededLevels.GetValueOrDefault(bytes, level));
-            return level;
+            return declared with { Needed = level };
         }
 
         internal override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)

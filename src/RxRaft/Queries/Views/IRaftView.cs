@@ -46,5 +46,5 @@ internal sealed class QueryView<TState, TArgument, T>(RaftQuery<TState, TArgumen
     }
 
     public override object? ReadResult(ReadOnlyMemory<byte> bytes, QuerySerializers serializers) =>
-        serializers.ForResult(query).ReadAnswer(bytes);
+        serializers.ForResult(query).Deserialize(bytes);
 }

@@ -212,7 +212,7 @@ internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, Clie
             var maxBytes = node.Options.Limits.MaxCommandBytes;
             return (prepared.Bytes, prepared.Bytes.Length > maxBytes
                 ? TextFormat.Invariant($"it has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {maxBytes}")
-                : prepared.FindMissingLevel(node, machineName));
+                : prepared.FindLevelProblem(node, machineName));
         }
         catch (Exception failure)
         {

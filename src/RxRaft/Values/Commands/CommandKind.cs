@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Linq;
 using System.Text.Json;
 
 namespace RxRaft;
@@ -7,20 +6,13 @@ namespace RxRaft;
 /// <summary>One type of command, for code that does not know that type. Thread-safe.</summary>
 internal abstract class CommandKind<TState>(RaftCommandAttribute declaration, Type type, Type resultType)
 {
-    private bool? mayContainCommands;
-
     public string Name => declaration.Name;
-
-    public int FeatureLevel => declaration.FeatureLevel;
 
     public bool FreesMemory => declaration.FreesMemory;
 
     public Type Type => type;
 
     public Type ResultType => resultType;
-
-    /// <summary>Whether it has another command as a member, for example to schedule it.</summary>
-    public bool MayContainCommands => mayContainCommands ??= SchemaDigest.FindTypes(type).Contains(typeof(ICommand<TState>));
 
     public abstract (TState State, RaftResult Result) Apply(
         ICommandApplier<TState> applier, TState state, ICommand<TState> command, ApplyContext context);
@@ -73,7 +65,7 @@ internal sealed class CommandKind<TState, TCommand, TResult>(RaftCommandAttribut
 
         public override void Write(T value, IBufferWriter<byte> writer) => serializer.Serialize(unwrap(value), writer);
 
-        public override T Read(ReadOnlyMemory<byte> bytes, bool isAnswer) =>
-            wrap(isAnswer ? serializer.ReadAnswer(bytes) : serializer.Deserialize(bytes));
+        public override T Read(ReadOnlyMemory<byte> bytes, bool isRequest) =>
+            wrap(isRequest ? serializer.ReadRequest(bytes) : serializer.Deserialize(bytes));
     }
 }

@@ -41,7 +41,7 @@ internal sealed class CommandTable<TState>
 
     /// <exception cref="JsonException">The state machine has no command with this stored name.</exception>
     public CommandKind<TState> this[string name] => byName.TryGetValue(name, out var kind) ? kind : throw new JsonException(
-        $"{machine.Name} has no command '{name}'. A new command needs a FeatureLevel, and a stored name must never change. "
+        $"{machine.Name} has no command '{name}'. If it is new, upgrade this program. A stored name must never change. "
         + "If the command is for another state machine, give that one the same Name at all nodes and clients");
 
     public ArgumentException CreateUnknown(Type command) => new($"{machine.Name} does not know the command {command.Name}: {Remedy}");

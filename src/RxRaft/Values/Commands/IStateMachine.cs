@@ -12,8 +12,10 @@ internal interface IStateMachine<TState> : IStateMachine<TState, ICommand<TState
 
     int MinClientFeatureLevel { get; }
 
-    /// <summary>Returns the highest level that a command, its value or a command within it declares.</summary>
-    int GetNeededLevel(ICommand<TState> command);
+    StateMachineContract Contract { get; }
+
+    /// <summary>Returns the levels at which a command is accepted, according to its type and its value.</summary>
+    CommandLevels GetLevels(ICommand<TState> command);
 
     /// <summary>Returns whether a command frees memory, by its attribute or by its value.</summary>
     bool IsEssential(ICommand<TState> command);
@@ -21,6 +23,17 @@ internal interface IStateMachine<TState> : IStateMachine<TState, ICommand<TState
     RaftTimer<TState>? GetNextTimer(TState state);
 
     object? GetComparedValue(TState state);
+}
+
+/// <summary>The feature levels at which a command may enter the log.</summary>
+/// <param name="Needed">The lowest one.</param>
+/// <param name="Removed">What the command uses that is removed first; null if nothing is.</param>
+internal readonly record struct CommandLevels(int Needed, ContractPart? Removed = null)
+{
+    /// <summary>Says why the command is no longer accepted at a level; null if it is.</summary>
+    public string? FindRemoval(int level) => Removed?.Levels.Removed <= level
+        ? TextFormat.Invariant($"{Removed.Source} was removed at feature level {Removed.Levels.Removed}: do not send it any more")
+        : null;
 }
 
 /// <summary>Chooses the formats of the values of one state machine.</summary>

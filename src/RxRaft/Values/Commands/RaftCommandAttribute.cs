@@ -8,9 +8,6 @@ public sealed class RaftCommandAttribute(string name) : Attribute
     /// <summary>Not empty, and unique in its state machine. Logs and snapshots contain it, so it must never change.</summary>
     public string Name => name;
 
-    /// <summary>The feature level that has introduced the command. Until it is active, the command is rejected. By default 1.</summary>
-    public int FeatureLevel { get; init; } = 1;
-
     /// <summary>Whether the command removes data, and so is accepted at the limit of a state, a log or a disk. By default false.</summary>
     /// <remarks>See <see cref="RaftStateMachine{TState}.FreesMemory"/>.</remarks>
     public bool FreesMemory { get; init; }

@@ -16,8 +16,8 @@ internal abstract class ContentSerializer<T>
 
     public abstract void Write(T value, IBufferWriter<byte> writer);
 
-    /// <param name="isAnswer">See <see cref="AnswerReader"/>.</param>
-    public abstract T Read(ReadOnlyMemory<byte> bytes, bool isAnswer);
+    /// <param name="isRequest">See <see cref="RequestReader"/>.</param>
+    public abstract T Read(ReadOnlyMemory<byte> bytes, bool isRequest);
 }
 
 /// <summary>Converts any command of a state machine, or any result, with the command's stored name. Thread-safe.</summary>
@@ -25,7 +25,7 @@ internal abstract class ContentSerializer<T>
 /// The bytes are <c>{"deposit":</c>, the content and <c>}</c>. So they are JSON if the content is, and the format of one type does not
 /// depend on that of the others.
 /// </remarks>
-internal sealed class StoredNameSerializer<TState, T> : ISerializer<T>, IAnswerSerializer<T>
+internal sealed class StoredNameSerializer<TState, T> : ISerializer<T>, IRequestSerializer<T>
 {
     private readonly CommandTable<TState> table;
     private readonly Func<T, Type> getCommandType;
@@ -52,16 +52,16 @@ internal sealed class StoredNameSerializer<TState, T> : ISerializer<T>, IAnswerS
         writer.Write("}"u8);
     }
 
-    public T Deserialize(ReadOnlyMemory<byte> bytes) => Read(bytes, isAnswer: false);
+    public T Deserialize(ReadOnlyMemory<byte> bytes) => Read(bytes, isRequest: false);
 
-    public T ReadAnswer(ReadOnlyMemory<byte> bytes) => Read(bytes, isAnswer: true);
+    public T ReadRequest(ReadOnlyMemory<byte> bytes) => Read(bytes, isRequest: true);
 
     /// <remarks>Every node reads every command. So the usual wrapper is removed without parsing.</remarks>
-    private T Read(ReadOnlyMemory<byte> bytes, bool isAnswer)
+    private T Read(ReadOnlyMemory<byte> bytes, bool isRequest)
     {
         var span = bytes.Span;
         foreach (var entry in entries)
-            if (span.StartsWith(entry.Start) && span.EndsWith("}"u8)) return entry.Content.Read(bytes[entry.Start.Length..^1], isAnswer);
+            if (span.StartsWith(entry.Start) && span.EndsWith("}"u8)) return entry.Content.Read(bytes[entry.Start.Length..^1], isRequest);
 
         // A client in another language may write spaces or escapes.
         span = span.TrimEnd(" \t\r\n"u8);
@@ -69,7 +69,7 @@ internal sealed class StoredNameSerializer<TState, T> : ISerializer<T>, IAnswerS
         if (!span.EndsWith("}"u8) || !reader.Read() || !reader.Read() || reader.TokenType != JsonTokenType.PropertyName)
             throw new JsonException("A command or result needs an object whose only member has the stored name of the command");
 
-        return byType[table[reader.GetString()!].Type].Content.Read(bytes[(int)reader.BytesConsumed..(span.Length - 1)], isAnswer);
+        return byType[table[reader.GetString()!].Type].Content.Read(bytes[(int)reader.BytesConsumed..(span.Length - 1)], isRequest);
     }
 
     private sealed record Entry(CommandKind<TState> Kind, byte[] Start, ContentSerializer<T> Content);

@@ -14,7 +14,7 @@ namespace RxRaft;
 /// <remarks>Of an exception, only its code, its message and its inner errors are kept. Its stack trace differs between nodes.</remarks>
 internal sealed class ErrorConverter(params UnionCase[] ownErrors) : CaseConverter<Error>
 {
-    private const string Many = "Many";
+    public const string Many = "Many";
 
     /// <summary>What is written of an error of the library, and therefore what nodes compare.</summary>
     public static ValueMember[] Members =>
@@ -89,7 +89,7 @@ internal sealed class ErrorConverter(params UnionCase[] ownErrors) : CaseConvert
             throw new JsonException("An error needs a code and a message", failure);
         }
 
-        throw new JsonException($"This program has no error with the name '{name}'. A new one needs a new feature level");
+        throw new JsonException($"This program has no error with the name '{name}'. If it is new, upgrade this program");
 
         int ReadCode() => content.GetProperty(options.ConvertName(nameof(Error.Code))).GetInt32();
 

@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Text.Json;
@@ -47,7 +46,7 @@ internal static class FallbackContracts
     }
 }
 
-/// <summary>The types that no application has to list: common scalars, and what <see cref="UnknownMembers"/> adds.</summary>
+/// <summary>The types that no application has to list: common scalars.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(bool))]
 [JsonSerializable(typeof(int))]
@@ -59,5 +58,4 @@ internal static class FallbackContracts
 [JsonSerializable(typeof(DateTimeOffset))]
 [JsonSerializable(typeof(string))]
 [JsonSerializable(typeof(Guid))]
-[JsonSerializable(typeof(IDictionary<string, JsonElement>))]
 internal sealed partial class BasicJson : JsonSerializerContext;

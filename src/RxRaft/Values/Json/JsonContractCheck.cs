@@ -141,7 +141,7 @@ internal sealed class JsonContractCheck
         foreach (var (name, type) in union.Cases) CheckType(type, $"({path} as {name})");
         if (union is not ErrorConverter errors) return;
 
-        // By name, because the tests of an upgrade have a copy of the released errors in another namespace.
+        // By name, because a test may have two releases of the errors in one assembly.
         problems.AddRange(application.SelectMany(assembly => DeclaredPart.FindDerivedTypes(errors.Type, assembly))
             .Where(error => error is { IsAbstract: false, IsNestedPrivate: false })
             .ExceptBy(union.Cases.Select(listed => listed.Type.Name), error => error.Name)
@@ -230,10 +230,14 @@ internal sealed class JsonContractCheck
         problems.AddRange(restored.Where(property => IsHiddenFromContext(contract, property))
             .Select(property => $"{path}.{GetName(property)} has an accessor that a JsonSerializerContext cannot call: make it internal"));
 
+        problems.AddRange(restored.Where(property => StoredMembers.LacksDefault(contract, property)).Select(property =>
+            $"{path}.{GetName(property)} has a [FeatureLevel], so it is null in the data of other levels: declare it as nullable"
+            + (contract.OriginatingResolver is JsonSerializerContext ? "" : ", or as a property with an initial value")));
+
         var members = DataMember.FindAll(contract.Type);
         var unrestored = members.Where(member => !restored.Any(property => member.HasName(GetName(property)))).ToList();
         hasUnprovenMembers |= !unrestored.TrueForAll(member => IsSetForError(contract.Type, member))
-            || restored.Exists(property => OmittedMembers.MayBeLost(contract, property));
+            || restored.Exists(property => StoredMembers.MayBeLost(contract, property));
 
         // A callback or a hand-written setter can fill any field.
         if (contract.OnDeserialized is not null

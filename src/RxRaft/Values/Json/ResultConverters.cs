@@ -16,6 +16,9 @@ internal sealed class ResultConverters : JsonConverterFactory
     /// <summary>Returns the two sides of such a type, of which the unused one reads as null. Null for any other type.</summary>
     public static ValueMember[]? FindSides(Type type) => FindConverter(type) is null ? null : ((IResultConverter)Create(type)).Sides;
 
+    /// <summary>Returns whether a converter is one of these.</summary>
+    public static bool Contains(ICaseConverter converter) => converter is IResultConverter;
+
     public override bool CanConvert(Type typeToConvert) => FindConverter(typeToConvert) is not null;
 
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) => Create(typeToConvert);

@@ -60,17 +60,16 @@ internal static class StateJson
         var copy = new JsonSerializerOptions(options) { Converters = { new UtcDateTimeConverter() } };
         AddTypes(copy, writesKinds: isForState && options.ReferenceHandler is null);
 
+        foreach (var converter in options.Converters.Where(converter => EnumNames.Replaces(converter.GetType())))
+            copy.Converters.Remove(converter);
+        copy.Converters.Add(new EnumNames.Factory());
         copy.DictionaryKeyPolicy = null;        // it renames keys only when they are written
+        copy.UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip;
         copy.TypeInfoResolver = copy.TypeInfoResolver!
             .WithAddedModifier(RejectUnknownDerivedTypes)
-            .WithAddedModifier(MissingMembers.WriteRequiredNulls)
-            .WithAddedModifier(OmittedMembers.OmitOnlyWhatIsRestored);
+            .WithAddedModifier(StoredMembers.Configure);
         if (isForState)
         {
-            // Only then does a missing member show an older snapshot. Older programs skip a null that they do not know.
-            var skipsUnknownNulls = copy.UnmappedMemberHandling == JsonUnmappedMemberHandling.Skip;
-            if (skipsUnknownNulls && copy.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingNull)
-                copy.DefaultIgnoreCondition = JsonIgnoreCondition.Never;
             if (copy.MaxDepth == 0) copy.MaxDepth = DefaultStateDepth;
             copy.Converters.Add(new ExactStringConverter());
             copy.Converters.Add(new ExactCharConverter());

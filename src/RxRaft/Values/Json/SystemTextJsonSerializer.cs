@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Generic;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -10,9 +9,10 @@ namespace RxRaft;
 /// Uses a copy of the options that also supports tuples, dictionaries with typed keys, and these types of LanguageExt: <c>Option</c>,
 /// <c>Either</c>, <c>Fin</c>, <c>Validation</c>, <c>Error</c>, <c>Seq</c>, <c>Arr</c>, <c>Lst</c>, <c>Set</c>, <c>HashSet</c>, <c>Map</c>
 /// and <c>HashMap</c>. So that all machines read the same value, the sorted collections of .NET get <see cref="StringComparer.Ordinal"/>
-/// for strings, and a local <see cref="DateTime"/> becomes one in UTC. Converters in the options take precedence. Thread-safe.
+/// for strings, and a local <see cref="DateTime"/> becomes one in UTC. Enums are written as names, and computed members are left out.
+/// <see cref="FeatureLevelAttribute"/> and <see cref="StoredNameAttribute"/> apply. Converters in the options take precedence. Thread-safe.
 /// </remarks>
-public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IAnswerSerializer<T>
+public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IRequestSerializer<T>
 {
     /// <summary>Whether any value is compared with its copy. Null until the first one is written.</summary>
     private bool? readsBack;
@@ -29,20 +29,9 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IAnswerSeriali
 
     internal JsonSerializerOptions Options { get; }
 
-    /// <summary>Null unless this is the serializer of a state machine's states.</summary>
-    private Func<IEnumerable<T>>? GetInitialStates { get; init; }
-
-    private JsonSerializerOptions OptionsWithoutRequirements => UnknownMembers.Reject(Options);
-
     private JsonTypeInfo<T> Contract => field ??= Options.GetContract<T>();
 
-    private JsonTypeInfo<T> ReadContract => field ??= ReadOptions.GetContract<T>();
-
-    private JsonTypeInfo<T> AnswerContract => field ??= AnswerReader.GetTolerantOptions(Options).GetContract<T>();
-
-    private JsonSerializerOptions ReadOptions => GetInitialStates is null
-        ? MissingMembers.Reject(OptionsWithoutRequirements)
-        : MissingMembers.Reject(OptionsWithoutRequirements, GetInitialStates());
+    private JsonTypeInfo<T> RequestContract => field ??= RequestReader.GetStrictOptions(Options).GetContract<T>();
 
     /// <summary>Creates a serializer for states.</summary>
     /// <remarks>
@@ -50,9 +39,7 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IAnswerSeriali
     /// texts with half a surrogate pair. Its JSON has labels and escapes for that, which other readers do not understand.
     /// With a <c>ReferenceHandler</c> it writes no labels.
     /// </remarks>
-    internal static SystemTextJsonSerializer<T> ForState(
-        JsonSerializerOptions? options = null, Func<IEnumerable<T>>? getInitialStates = null) =>
-        new(options, isForState: true) { GetInitialStates = getInitialStates };
+    internal static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options = null) => new(options, isForState: true);
 
     /// <inheritdoc/>
     /// <exception cref="NotSupportedException">System.Text.Json cannot write the type.</exception>
@@ -66,17 +53,16 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IAnswerSeriali
 
     /// <inheritdoc/>
     /// <exception cref="JsonException">
-    /// The bytes are not valid JSON, or not of this type, or they contain an unknown member whose value is not null. Or they lack a
-    /// member that is always written, is not nullable, and has no default value in the constructor.
+    /// The bytes are not valid JSON, or not of this type, or they lack a constructor parameter that is not nullable and has no default.
     /// </exception>
-    public T Deserialize(ReadOnlyMemory<byte> bytes) =>
-        Read(bytes, static (data, contract) => JsonSerializer.Deserialize(data.Span, contract)!);
+    /// <remarks>Unknown members are skipped.</remarks>
+    public T Deserialize(ReadOnlyMemory<byte> bytes) => JsonSerializer.Deserialize(bytes.Span, Contract)!;
 
     /// <inheritdoc/>
     /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
-    public T DeserializeSequence(ReadOnlySequence<byte> bytes) => Read(bytes, SinglePassJson.ReadDocument);
+    public T DeserializeSequence(ReadOnlySequence<byte> bytes) => SinglePassJson.ReadDocument(bytes, Contract);
 
-    T IAnswerSerializer<T>.ReadAnswer(ReadOnlyMemory<byte> bytes) => JsonSerializer.Deserialize(bytes.Span, AnswerContract)!;
+    T IRequestSerializer<T>.ReadRequest(ReadOnlyMemory<byte> bytes) => JsonSerializer.Deserialize(bytes.Span, RequestContract)!;
 
     private bool NeedsComparison(T value) => (readsBack ??= !JsonContractCheck.RestoresAllMembers(typeof(T), Options)) && value is not null;
 
@@ -96,27 +82,5 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IAnswerSeriali
         if (ValueDifference.FindInContent(value, Deserialize(written.Copy), "value") is { } path)
             throw new SerializationLossException($"{path} is read back with another value: "
                 + "add [JsonInclude] and a setter, or a JsonConverter. If it is only a cache, mark it with [JsonIgnore]");
-    }
-
-    private T Read<TBytes>(TBytes bytes, Func<TBytes, JsonTypeInfo<T>, T> read)
-    {
-        try
-        {
-            return read(bytes, ReadContract);
-        }
-        catch (JsonException failure)
-        {
-            // A missing member has no exception of its own. All other faults of the JSON are thrown again here.
-            try
-            {
-                read(bytes, OptionsWithoutRequirements.GetContract<T>());
-            }
-            catch (Exception other) when (other is NullReferenceException or ArgumentException)
-            {
-                // A constructor has refused the null of the missing member.
-            }
-
-            throw MissingMembers.Explain(failure);
-        }
     }
 }

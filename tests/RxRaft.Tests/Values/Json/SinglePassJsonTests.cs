@@ -22,7 +22,6 @@ public sealed class SinglePassJsonTests
 
     [Theory]
     [InlineData("""{"ById":{"a":{"Amount":"many"}}}""")]
-    [InlineData("""{"ById":{"a":{"Amount":1,"Colour":2}}}""")]
     [InlineData("""{"ById":{"a":{}}}""")]
     [InlineData("""{"ById":{"a":{"Amount":1""")]
     [InlineData("""{"ById":7}""")]

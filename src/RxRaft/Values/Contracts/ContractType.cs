@@ -1,0 +1,125 @@
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Linq;
+using System.Text;
+
+namespace RxRaft;
+
+/// <summary>How the parts of a <see cref="ContractType"/> appear in JSON.</summary>
+internal enum ContractForm
+{
+    /// <summary>It has no parts, or the application's converter or serializer hides them.</summary>
+    Scalar,
+
+    /// <summary>Its parts are its members and its derived types.</summary>
+    Object,
+
+    /// <summary>An object whose only member names one of its parts.</summary>
+    Cases,
+
+    /// <summary>The name of one part, or of several flags.</summary>
+    Enum,
+
+    /// <summary>An array whose order counts. Its only part is the item.</summary>
+    List,
+
+    /// <summary>An array in any order. Its only part is the item.</summary>
+    Set,
+
+    /// <summary>An object, or an array of pairs. Its parts are the key and the value.</summary>
+    Map,
+
+    /// <summary>Null, or its only part.</summary>
+    Nullable,
+}
+
+/// <summary>A member, an item, a derived type, a command or a value of an enum.</summary>
+/// <param name="Name">Its stored name.</param>
+/// <param name="Type">That of its content; null for a value of an enum.</param>
+internal sealed record ContractPart(string Name, ContractType? Type)
+{
+    /// <summary>Its name in the program, such as <c>Order.Total</c>. Only for messages.</summary>
+    public string Source { get; init; } = Name;
+
+    public FeatureLevelAttribute Levels { get; init; } = FeatureLevelAttribute.Always;
+
+    /// <summary>The value at which a member is not written; null if it is always written.</summary>
+    public string? Default { get; init; }
+
+    /// <summary>Whether it is a member of an object. Unlike other parts, a reader can skip it.</summary>
+    public bool IsMember { get; init; }
+
+    /// <summary>The highest level that its attribute names.</summary>
+    public int HighestLevel => Levels.Removed == FeatureLevelAttribute.Never ? Levels.Added : Levels.Removed;
+
+    /// <summary>Its name in a contract.</summary>
+    public string Key => Default is null ? Name : $"{Name} = {Default}";
+
+    public bool ExistsAt(int level) => Levels.Added <= level && level < Levels.Removed;
+}
+
+/// <summary>What is stored of a type, at all feature levels, without the names of the application's types.</summary>
+/// <param name="kind">Such as <c>object</c>, <c>list</c> or <c>Int32</c>. Types of different kinds are stored differently.</param>
+/// <remarks>A type can contain itself. Thread-safe, once all types that it contains have their parts.</remarks>
+internal sealed class ContractType(ContractForm form, string kind)
+{
+    /// <summary>What a converter or serializer of the application writes.</summary>
+    public static readonly ContractType Custom = new(ContractForm.Scalar, "custom");
+
+    /// <summary>A recursive type is an infinite tree. Its hash covers this many levels of nesting.</summary>
+    private const int HashDepth = 64;
+
+    private readonly ConcurrentDictionary<(int Level, int Depth), ulong> hashes = new();
+    private int highestLevel;
+
+    public ContractForm Form => form;
+
+    public string Kind => kind;
+
+    /// <summary>Sorted by their names, so that the order of the declarations does not count.</summary>
+    public IReadOnlyList<ContractPart> Parts { get; set => field = [.. value.OrderBy(part => part.Name, StringComparer.Ordinal)]; } = [];
+
+    /// <summary>The member that names a derived type; null without any. The part of such a type has a name like <c>$type=card</c>.</summary>
+    public string? Discriminator { get; init; }
+
+    /// <summary>The highest level that it or any type in it declares.</summary>
+    public int HighestLevel => highestLevel > 0
+        ? highestLevel
+        : highestLevel = FindAllParts().Select(part => part.HighestLevel).Append(1).Max();
+
+    /// <summary>The form of an entry of a map that is written as an array: see <see cref="JsonPair{TKey, TValue}"/>.</summary>
+    public ContractType Pair =>
+        field ??= new(ContractForm.Object, "object") { Parts = [new("Item1", Parts[0].Type), new("Item2", Parts[1].Type)] };
+
+    private ILookup<ulong, ContractPart> ByNameHash => field ??= Parts.ToLookup(part => StableHash.Compute(Encoding.UTF8.GetBytes(part.Name)));
+
+    public IEnumerable<ContractPart> GetParts(int level) => Parts.Where(part => part.ExistsAt(level));
+
+    public ContractPart? Find(string name) => Find(StableHash.Compute(Encoding.UTF8.GetBytes(name)));
+
+    /// <param name="nameHash">Of the name in UTF-8.</param>
+    public ContractPart? Find(ulong nameHash) => ByNameHash[nameHash].FirstOrDefault();
+
+    /// <summary>Returns its parts and those of all types in it, each once.</summary>
+    public IEnumerable<ContractPart> FindAllParts()
+    {
+        var seen = new System.Collections.Generic.HashSet<ContractType> { this };
+        var waiting = new Queue<ContractType>([this]);
+        while (waiting.TryDequeue(out var type))
+        {
+            foreach (var part in type.Parts)
+            {
+                yield return part;
+                if (part.Type is { } content && seen.Add(content)) waiting.Enqueue(content);
+            }
+        }
+    }
+
+    /// <summary>Returns a hash of all that exists at a level. It does not depend on whether equal types are one type or several.</summary>
+    public ulong GetHash(int level) => GetHash(level, HashDepth);
+
+    private ulong GetHash(int level, int depth) => depth == 0 || Parts is [] ? StableHash.Compute(Kind) : hashes.GetOrAdd(
+        (level, depth),
+        _ => GetParts(level).Aggregate(StableHash.Compute(Kind), (hash, part) =>
+            StableHash.Add(StableHash.Add(hash, StableHash.Compute(part.Key)), part.Type?.GetHash(level, depth - 1) ?? 0)));
+}

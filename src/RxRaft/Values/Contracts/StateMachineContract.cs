@@ -1,0 +1,75 @@
+using System.Collections.Generic;
+using System.Linq;
+
+namespace RxRaft;
+
+/// <summary>The stored names and types of a state machine's state, commands and results, at all feature levels. Thread-safe.</summary>
+/// <remarks>The contract of a level never changes: see <see cref="FeatureLevelAttribute"/>.</remarks>
+internal sealed class StateMachineContract
+{
+    private readonly ContractType root;
+
+    private StateMachineContract(ContractType state, ContractType commands, ContractType results)
+    {
+        (State, Commands, Results) = (state, commands, results);
+        root = new(ContractForm.Object, "contract") { Parts = [new("state", state), new("commands", commands), new("results", results)] };
+        var removals = AllParts.Where(part => part.Levels.Removed != FeatureLevelAttribute.Never).ToList();
+        LastMemberRemoval = removals.Where(part => part.IsMember).Select(part => part.Levels.Removed).Append(1).Max();
+        FirstValueRemoval = removals.Where(part => !part.IsMember).Select(part => part.Levels.Removed).Append(int.MaxValue).Min();
+    }
+
+    public ContractType State { get; }
+
+    /// <summary>Has one part for each command.</summary>
+    public ContractType Commands { get; }
+
+    /// <summary>Has one part for each command.</summary>
+    public ContractType Results { get; }
+
+    public IEnumerable<ContractPart> AllParts => root.FindAllParts();
+
+    /// <summary>The highest level that any attribute names.</summary>
+    public int HighestLevel => root.HighestLevel;
+
+    /// <summary>The highest level that removes a member; 1 if none does.</summary>
+    public int LastMemberRemoval { get; }
+
+    /// <summary>The lowest level that removes a command, a derived type or a value of an enum.</summary>
+    public int FirstValueRemoval { get; }
+
+    public static StateMachineContract Read<TState>(IStateMachine<TState> machine)
+    {
+        var state = ContractReader.Read(typeof(TState), (machine.StateSerializer as SystemTextJsonSerializer<TState>)?.Options);
+        return new(state, ReadForCommands(machine.CommandSerializer), ReadForCommands(machine.ResultSerializer));
+
+        ContractType ReadForCommands<T>(ISerializer<T> serializer)
+        {
+            var contents = (serializer as StoredNameSerializer<TState, T>)?.Contents.ToDictionary() ?? [];
+            return new(ContractForm.Cases, "one of") { Parts = [.. machine.Commands.Kinds.Select(ReadPart)] };
+
+            ContractPart ReadPart(CommandKind<TState> kind)
+            {
+                var content = contents.GetValueOrDefault(kind.Name);
+                return new(kind.Name, ContractReader.Read(content?.Type ?? kind.Type, content?.JsonOptions))
+                {
+                    Source = kind.Type.Name,
+                    Levels = ContractReader.GetLevels(kind.Type),
+                };
+            }
+        }
+    }
+
+    /// <summary>Returns the contract of a level, in the format of <see cref="ContractJson"/>.</summary>
+    public string ToJson(int level) => ContractJson.Write(root, level);
+
+    /// <summary>Returns a number that is the same for all programs with the same contract at a level.</summary>
+    public ulong GetHash(int level) => root.GetHash(level);
+
+    /// <summary>The same, but only of the state.</summary>
+    public ulong GetStateHash(int level) => State.GetHash(level);
+
+    /// <summary>Returns one sentence for each difference from a recorded contract, with its remedy; null if there is none.</summary>
+    /// <exception cref="System.Text.Json.JsonException">The text is not a contract.</exception>
+    public string? DescribeDifferences(string recordedJson, int level) =>
+        new ContractComparison(level).Describe(ContractJson.Read(recordedJson), root);
+}

@@ -1,0 +1,246 @@
+using System.Buffers;
+using System.Collections.Generic;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+
+namespace RxRaft;
+
+/// <summary>Reads what a serializer writes together with its contract, for a digest and for the feature levels that it uses.</summary>
+/// <remarks>
+/// JSON counts with its structure, and without members that are null or removed. Only the order of declared lists counts, because that of
+/// hash collections varies. Of any other format, only the frequency of each byte counts. So equal data always has equal digests.
+/// </remarks>
+internal sealed class StoredData : IBufferWriter<byte>
+{
+    private const int MaxUsualBuffer = 32 << 10;
+
+    private readonly int level;
+    private readonly Stack<Scope> outer = [];
+
+    /// <summary>Null if the data is known to be JSON.</summary>
+    private readonly long[]? frequencies;
+
+    private byte[] buffer = [];
+    private int unreadCount;
+    private JsonReaderState readerState = new(new() { MaxDepth = int.MaxValue });
+    private Scope scope;
+
+    /// <summary>Null until the first byte shows that. So other formats cause no exception, which would stop a debugger each time.</summary>
+    private bool? isJson;
+
+    private StoredData(ContractType type, int level, bool isKnownJson)
+    {
+        (this.level, scope.Next) = (level, type);
+        if (isKnownJson) isJson = true;
+        else frequencies = new long[256];
+    }
+
+    public ulong Digest => isJson == true ? scope.Digest : StableHash.Compute(MemoryMarshal.AsBytes(frequencies.AsSpan()));
+
+    /// <summary>The part in use that was added last; null if all exist from level 1.</summary>
+    public ContractPart? AddedPart { get; private set; }
+
+    /// <summary>The command, derived type or value of an enum in use that is removed first; null if none is. Members are skipped.</summary>
+    public ContractPart? RemovedPart { get; private set; }
+
+    /// <param name="type">The contract of the value.</param>
+    /// <param name="level">Members that are removed at this level or below do not count.</param>
+    public static StoredData Inspect<T>(ISerializer<T> serializer, T value, ContractType type, int level)
+    {
+        var data = new StoredData(type, level, isKnownJson: serializer is SystemTextJsonSerializer<T>);
+        serializer.Serialize(value, data);
+        data.Read(isLast: true);
+        return data;
+    }
+
+    /// <inheritdoc cref="Inspect{T}"/>
+    public static StoredData Inspect(ReadOnlySpan<byte> bytes, ContractType type, int level)
+    {
+        var data = new StoredData(type, level, isKnownJson: type != ContractType.Custom && type.Form != ContractForm.Cases);
+        data.Write(bytes);
+        data.Read(isLast: true);
+        return data;
+    }
+
+    /// <summary>Returns a sentence with a remedy if the value uses something that is added above a level; otherwise null.</summary>
+    public string? DescribeEarlyUse(int activeLevel) => AddedPart is { Levels.Added: var added } part && added > activeLevel
+        ? TextFormat.Invariant($"{part.Source} is added at feature level {added}, but is used at level {activeLevel}: ")
+            + TextFormat.Invariant($"{(part.IsMember ? $"leave it {part.Default} unless" : "use it only if")} context.FeatureLevel >= {added}")
+            + ", and not in InitialState"
+        : null;
+
+    /// <summary>Returns a sentence with a remedy if the value uses something that is removed at a level or below; otherwise null.</summary>
+    public string? DescribeLateUse(int activeLevel) => RemovedPart is { Levels.Removed: var removed } part && removed <= activeLevel
+        ? TextFormat.Invariant($"{part.Source} is removed at feature level {removed}, but is still used: replace it in UpgradeState")
+        : null;
+
+    void IBufferWriter<byte>.Advance(int count)
+    {
+        if (count > 0) isJson ??= buffer[0] is (byte)'{' or (byte)'[';
+        if (frequencies is not null)
+            foreach (var value in buffer.AsSpan(unreadCount, count)) frequencies[value]++;
+        unreadCount += count;
+    }
+
+    Memory<byte> IBufferWriter<byte>.GetMemory(int sizeHint) => Reserve(Math.Max(1, sizeHint));
+
+    Span<byte> IBufferWriter<byte>.GetSpan(int sizeHint) => Reserve(Math.Max(1, sizeHint)).Span;
+
+    private Memory<byte> Reserve(int size)
+    {
+        if (buffer.Length - unreadCount >= size) return buffer.AsMemory(unreadCount);
+
+        // A long token stays unread. Without room for as much again, it would be searched once for each write.
+        Read(isLast: false);
+        var needed = Math.Max(2L * unreadCount + size, Math.Min(2L * buffer.Length, MaxUsualBuffer));
+        if (buffer.Length < needed) System.Array.Resize(ref buffer, (int)Math.Min(System.Array.MaxLength, needed));
+        return buffer.AsMemory(unreadCount);
+    }
+
+    private void Read(bool isLast)
+    {
+        var reader = new Utf8JsonReader(buffer.AsSpan(0, unreadCount), isLast, readerState);
+        try
+        {
+            while (isJson == true && reader.Read()) Add(reader.TokenType, Unescape(ref reader));
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException && frequencies is not null)
+        {
+            isJson = false;
+        }
+
+        var rest = isJson == true ? buffer.AsSpan((int)reader.BytesConsumed..unreadCount) : [];
+        rest.CopyTo(buffer);
+        (readerState, unreadCount) = (reader.CurrentState, rest.Length);
+    }
+
+    /// <remarks>Which characters are escaped depends on the version of .NET.</remarks>
+    private static ReadOnlySpan<byte> Unescape(ref Utf8JsonReader reader)
+    {
+        if (!reader.ValueIsEscaped) return reader.ValueSpan;
+
+        try
+        {
+            var text = new byte[reader.ValueSpan.Length];
+            return text.AsSpan(0, reader.CopyString(text));
+        }
+        catch (InvalidOperationException)
+        {
+            return reader.ValueSpan;        // a raw JSON value can have half a surrogate pair
+        }
+    }
+
+    private void Add(JsonTokenType token, ReadOnlySpan<byte> text)
+    {
+        switch (token)
+        {
+            case JsonTokenType.PropertyName:
+                BeginMember(text);
+                break;
+            case JsonTokenType.StartObject or JsonTokenType.StartArray:
+                outer.Push(scope);
+                scope = Open(WithoutNull(scope.Next), isArray: token == JsonTokenType.StartArray);
+                break;
+            case JsonTokenType.EndObject or JsonTokenType.EndArray:
+                var content = scope.Digest;
+                scope = outer.Pop();
+                AddValue(token, content);
+                break;
+            case JsonTokenType.Null when scope.Type?.Form != ContractForm.Map && scope.Name is not null && !scope.HasDefault:
+                break;
+            default:
+                NoteScalar(text);
+                AddValue(token, StableHash.Compute(text));
+                break;
+        }
+    }
+
+    private static ContractType? WithoutNull(ContractType? type) => type?.Form == ContractForm.Nullable ? type.Parts[0].Type : type;
+
+    /// <remarks>An array where none is declared has the failures of a <c>Validation</c>.</remarks>
+    private static Scope Open(ContractType? type, bool isArray) => !isArray ? new() { Type = type } : type?.Form switch
+    {
+        ContractForm.List or ContractForm.Set => new() { Next = type.Parts[0].Type, IsOrdered = type.Form == ContractForm.List },
+        ContractForm.Map => new() { Type = type, Next = type.Pair },
+        _ => new() { Next = type },
+    };
+
+    private void BeginMember(ReadOnlySpan<byte> name)
+    {
+        var (type, hash) = (scope.Type, StableHash.Compute(name));
+        var part = type?.Form is ContractForm.Object or ContractForm.Cases ? type.Find(hash) : null;
+        scope.Name = hash;
+        scope.IsRemoved = part is { IsMember: true } && part.Levels.Removed <= level;
+        scope.HasDefault = part?.Default is not null;
+        scope.NamesType = part is null && type?.Discriminator is { } discriminator && Ascii.Equals(name, discriminator);
+        scope.Next = type?.Form switch
+        {
+            ContractForm.Map => type.Parts[1].Type,
+            ContractForm.List or ContractForm.Set => type,      // the name is a CollectionLabel
+            _ => scope.IsRemoved ? null : part?.Type,
+        };
+        if (!scope.IsRemoved) Note(part);
+        if (type?.Form == ContractForm.Map) NoteEnum(type.Parts[0].Type, name);
+    }
+
+    private void NoteScalar(ReadOnlySpan<byte> text)
+    {
+        if (scope is { Type.Form: ContractForm.Map, Name: null })
+        {
+            scope.Next = scope.Type;        // the text is a CollectionLabel
+        }
+        else if (scope.NamesType)
+        {
+            var derived = scope.Type!.Find($"{scope.Type.Discriminator}={Encoding.UTF8.GetString(text)}");
+            Note(derived);
+            scope.Type = derived?.Type;
+        }
+        else
+        {
+            NoteEnum(WithoutNull(scope.Next), text);
+        }
+    }
+
+    private void NoteEnum(ContractType? type, ReadOnlySpan<byte> names)
+    {
+        if (type is not { Form: ContractForm.Enum, HighestLevel: > 1 }) return;
+
+        Note(type.Find(StableHash.Compute(names)));
+        foreach (var flag in names.Split(", "u8)) Note(type.Find(StableHash.Compute(names[flag])));
+    }
+
+    private void Note(ContractPart? part)
+    {
+        if (part?.Levels.Added > (AddedPart?.Levels.Added ?? 1)) AddedPart = part;
+        if (part is { IsMember: false } && part.Levels.Removed < (RemovedPart?.Levels.Removed ?? int.MaxValue)) RemovedPart = part;
+    }
+
+    private void AddValue(JsonTokenType token, ulong content)
+    {
+        if (scope.IsRemoved) return;
+
+        var item = StableHash.Add(scope.Name ?? 0, StableHash.Add((ulong)token, content));
+        scope.Digest = ValueDigest.AddItem(scope.Digest, item, scope.IsOrdered);
+    }
+
+    /// <summary>An object or array that is open, or the whole document.</summary>
+    private struct Scope
+    {
+        /// <summary>That of an object or a map; null if it is unknown.</summary>
+        public ContractType? Type;
+
+        /// <summary>The type of the next value; null if it is unknown.</summary>
+        public ContractType? Next;
+
+        /// <summary>The hash of the name of the member that is being read; null in an array.</summary>
+        public ulong? Name;
+
+        /// <summary>Of that member: whether it is removed, whether its absence has a meaning, and whether it names a derived type.</summary>
+        public bool IsRemoved, HasDefault, NamesType;
+
+        public bool IsOrdered;
+
+        public ulong Digest;
+    }
+}

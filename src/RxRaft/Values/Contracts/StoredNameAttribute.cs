@@ -1,0 +1,11 @@
+namespace RxRaft;
+
+/// <summary>The name under which RxRaft stores a member or a value of an enum, so that it can be renamed in C#.</summary>
+/// <param name="name">See <see cref="Name"/>.</param>
+/// <remarks>It takes precedence over the attributes of System.Text.Json. Unlike those, it does not change the JSON of an HTTP API.</remarks>
+[AttributeUsage(AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Parameter)]
+public sealed class StoredNameAttribute(string name) : Attribute
+{
+    /// <summary>The name before the rename. The naming policy of the state machine's options applies to that of a member.</summary>
+    public string Name => name;
+}

@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Linq;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace RxRaft;
+
+/// <summary>Converts one enum by the names of its values, so that their numbers and their order can change. Thread-safe.</summary>
+/// <remarks>
+/// <see cref="JsonStringEnumConverter"/> knows no <see cref="StoredNameAttribute"/>, and needs code for each enum in a native program. It
+/// also writes a name such as <c>All</c>, whose meaning changes with a new flag. A value without a name is written as its number.
+/// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The fields of an enum are never trimmed")]
+internal sealed class EnumNames : JsonConverter<Enum>
+{
+    private const string Separator = ", ";
+
+    private static readonly ConcurrentDictionary<Type, EnumNames> Converters = new();
+
+    private readonly Type type;
+    private readonly bool isFlags;
+    private readonly Dictionary<ulong, EnumValue> byBits;
+    private readonly Dictionary<string, EnumValue> byName;
+
+    private EnumNames(Type type)
+    {
+        (this.type, isFlags) = (type, type.IsDefined(typeof(FlagsAttribute)));
+
+        // Of several names for one number, the oldest is written.
+        List<EnumValue> all = [.. type.GetFields(BindingFlags.Public | BindingFlags.Static).Select(CreateValue)
+            .OrderBy(value => value.Levels.Added).ThenBy(value => value.Name, StringComparer.Ordinal)];
+        byName = all.DistinctBy(value => value.Name).ToDictionary(value => value.Name);
+        StoredValues = [.. all.DistinctBy(value => value.Bits).Where(value => !isFlags || !IsCombination(value.Bits))];
+        byBits = StoredValues.ToDictionary(value => value.Bits);
+        if (byName.Count < all.Count) throw new InvalidOperationException($"Two values of {type.Name} have the same stored name");
+
+        bool IsCombination(ulong bits) => bits != 0 && Combine(all.Where(flag => flag.Bits != bits && (flag.Bits & ~bits) == 0)) == bits;
+    }
+
+    /// <summary>The values whose names are written: no second names, and no combinations of flags.</summary>
+    public IReadOnlyList<EnumValue> StoredValues { get; }
+
+    public static EnumNames For(Type type) => Converters.GetOrAdd(type, static type => new(type));
+
+    /// <summary>Returns whether a converter only asks for names. Then this class takes its place.</summary>
+    public static bool Replaces(Type? converter) => converter is not null
+        && (converter == typeof(JsonStringEnumConverter) || ValueShape.IsOneOf(converter, typeof(JsonStringEnumConverter<>)));
+
+    public override bool CanConvert(Type typeToConvert) => typeToConvert == type;
+
+    public override Enum Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        reader.TokenType != JsonTokenType.Number ? Parse(reader.GetString()!)
+        : FromNumber(reader.TryGetInt64(out var signed) ? (ulong)signed : reader.GetUInt64());
+
+    public override void Write(Utf8JsonWriter writer, Enum value, JsonSerializerOptions options) => writer.WriteStringValue(Format(value));
+
+    public override Enum ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        Parse(reader.GetString()!);
+
+    public override void WriteAsPropertyName(Utf8JsonWriter writer, Enum value, JsonSerializerOptions options) =>
+        writer.WritePropertyName(Format(value));
+
+    private static EnumValue CreateValue(FieldInfo field)
+    {
+        var name = field.GetCustomAttribute<StoredNameAttribute>()?.Name
+            ?? field.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()?.Name ?? field.Name;
+        var value = (Enum)field.GetValue(null)!;
+        return new(name, value, GetBits(value), field, ContractReader.GetLevels(field));
+    }
+
+    private static ulong GetBits(IConvertible value) =>
+        value.GetTypeCode() == TypeCode.UInt64 ? value.ToUInt64(null) : (ulong)value.ToInt64(null);
+
+    private static ulong Combine(IEnumerable<EnumValue> flags) => flags.Aggregate(0UL, (bits, flag) => bits | flag.Bits);
+
+    private string Format(Enum value)
+    {
+        var bits = GetBits(value);
+        if (byBits.TryGetValue(bits, out var named)) return named.Name;
+
+        var flags = FindFlags(bits);
+        var rest = bits & ~Combine(flags);
+        var names = flags.Select(flag => flag.Name);
+        return string.Join(Separator, rest == 0 && bits != 0 ? names : names.Append(TextFormat.Invariant($"{(long)rest}")));
+    }
+
+    private List<EnumValue> FindFlags(ulong bits) => [.. StoredValues.Where(flag => isFlags && flag.Bits != 0 && (flag.Bits & ~bits) == 0)];
+
+    private Enum Parse(string text)
+    {
+        if (byName.TryGetValue(text, out var named)) return named.Value;
+        if (isFlags && text.Contains(','))
+            return ToEnum(text.Split(',', StringSplitOptions.TrimEntries).Aggregate(0UL, (bits, name) => bits | GetBits(Parse(name))));
+
+        return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+            ? FromNumber((ulong)number)
+            : throw new JsonException($"{type.Name} has no value '{text}'. If the value is new, upgrade this program");
+    }
+
+    /// <remarks>The writer of a number that has a name here may have meant another value.</remarks>
+    private Enum FromNumber(ulong bits) => byBits.ContainsKey(bits) || FindFlags(bits) is [_, ..]
+        ? throw new JsonException(TextFormat.Invariant($"{type.Name} is stored by name, but the JSON has the number {(long)bits}"))
+        : ToEnum(bits);
+
+    private Enum ToEnum(ulong bits) => (Enum)Enum.ToObject(type, bits);
+
+    /// <summary>Offers the converters for all enums that have none of the application.</summary>
+    public sealed class Factory : JsonConverterFactory
+    {
+        public override bool CanConvert(Type typeToConvert) => typeToConvert.IsEnum
+            && (typeToConvert.GetCustomAttribute<JsonConverterAttribute>() is not { } own || Replaces(own.ConverterType));
+
+        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) => For(typeToConvert);
+    }
+}
+
+/// <summary>One named value of an enum.</summary>
+/// <param name="Name">Its stored name.</param>
+internal sealed record EnumValue(string Name, Enum Value, ulong Bits, FieldInfo Field, FeatureLevelAttribute Levels);

@@ -1,0 +1,147 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Linq;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace RxRaft;
+
+/// <summary>Decides which members of an object are stored, under which names, and which may be missing.</summary>
+/// <remarks>
+/// A member is left out only while it has exactly the value that a missing member gets. System.Text.Json would also omit the 0 of a member
+/// that is 3 when it is missing. And it would omit what only <c>Equals</c> takes for the default: 0.00m, -0.0, and every failed <c>Fin</c>.
+/// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.GeneratedList)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.GeneratedList)]
+internal static class StoredMembers
+{
+    public static void Configure(JsonTypeInfo contract)
+    {
+        if (contract.Kind != JsonTypeInfoKind.Object) return;
+
+        // A reader must not take an unknown derived type for its base type. It skips the members that a later release has deleted.
+        contract.PolymorphismOptions?.IgnoreUnrecognizedTypeDiscriminators = false;
+        if (contract.UnmappedMemberHandling == JsonUnmappedMemberHandling.Disallow) contract.UnmappedMemberHandling = null;
+
+        foreach (var property in contract.Properties.Where(property => property is { Get: not null, IsExtensionData: false }))
+        {
+            var isComputed = property is { Set: null, AssociatedParameter: null } && !JsonContractCheck.IsPopulated(contract, property);
+            if (isComputed) property.Get = null;
+            else Configure(contract, property);
+        }
+    }
+
+    public static FeatureLevelAttribute GetLevels(JsonPropertyInfo property) =>
+        FindAttribute<FeatureLevelAttribute>(property) ?? FeatureLevelAttribute.Always;
+
+    /// <summary>Returns the value at which a member is left out, for a contract; null if it is always written.</summary>
+    public static string? DescribeOmittedValue(JsonTypeInfo contract, JsonPropertyInfo property)
+    {
+        if (!IsOmittedAtDefault(contract, property)) return null;
+
+        // Not every struct can write its default. That of an enum depends on the order of its values.
+        var value = GetMissingValue(contract, property);
+        if (value is null) return "null";
+        if (IsSame(value, GetZero(property)) && !FallbackContracts.IsScalar(property.PropertyType)) return "default";
+
+        return property.CustomConverter is null
+            ? JsonSerializer.Serialize(value, contract.Options.GetTypeInfo(property.PropertyType))
+            : "its initial value";
+    }
+
+    /// <summary>Returns whether a member may be left out, although the value that it then gets could depend on other members.</summary>
+    public static bool MayBeLost(JsonTypeInfo contract, JsonPropertyInfo property) =>
+        (property.AssociatedParameter is null && contract.CreateObject is null && IsOmittedAtDefault(contract, property))
+        || (property.Set is null && (contract.Options.IgnoreReadOnlyProperties || contract.Options.IgnoreReadOnlyFields));
+
+    /// <summary>Returns whether a member has a feature level, but would be null without it although its type forbids that.</summary>
+    public static bool LacksDefault(JsonTypeInfo contract, JsonPropertyInfo property) =>
+        GetLevels(property) != FeatureLevelAttribute.Always && !property.IsGetNullable && GetMissingValue(contract, property) is null;
+
+    private static void Configure(JsonTypeInfo contract, JsonPropertyInfo property)
+    {
+        if (FindAttribute<StoredNameAttribute>(property) is { } stored) property.Name = contract.Options.ConvertName(stored.Name);
+        if (EnumNames.Replaces(FindAttribute<JsonConverterAttribute>(property)?.ConverterType)) property.CustomConverter = null;
+
+        var isOmitted = IsOmittedAtDefault(contract, property);
+        if (isOmitted)
+        {
+            var missing = GetMissingValue(contract, property);
+            property.ShouldSerialize = (_, value) => !IsSame(missing, value);
+        }
+        else if (HasIgnoreCondition(property))
+        {
+            property.ShouldSerialize = static (_, _) => true;
+        }
+
+        if (isOmitted || GetLevels(property) != FeatureLevelAttribute.Always) property.IsRequired = false;
+        else if (property.ShouldSerialize is null && !MayBeLost(contract, property)) property.IsRequired |= IsRequiredParameter(property);
+        if (property.IsRequired) property.Set ??= static (_, _) => { };     // System.Text.Json demands it, although it calls the constructor
+    }
+
+    /// <remarks><see cref="JsonSerializerOptions.RespectRequiredConstructorParameters"/> would also demand those that may be null.</remarks>
+    private static bool IsRequiredParameter(JsonPropertyInfo property) =>
+        property.AssociatedParameter is { HasDefaultValue: false, IsMemberInitializer: false, IsNullable: false }
+        && !ValueShape.IsOneOf(property.PropertyType, typeof(Option<>));
+
+    private static bool IsOmittedAtDefault(JsonTypeInfo contract, JsonPropertyInfo property) =>
+        GetLevels(property).Added > 1 || (HasIgnoreCondition(property) && IsSame(GetZero(property), GetMissingValue(contract, property)));
+
+    private static bool HasIgnoreCondition(JsonPropertyInfo property)
+    {
+        var condition = FindAttribute<JsonIgnoreAttribute>(property)?.Condition ?? property.Options.DefaultIgnoreCondition;
+        return condition == JsonIgnoreCondition.WhenWritingDefault
+            || (condition == JsonIgnoreCondition.WhenWritingNull && GetZero(property) is null);
+    }
+
+    private static object? GetZero(JsonPropertyInfo property) =>
+        property.PropertyType is { IsValueType: true } type && Nullable.GetUnderlyingType(type) is null
+            ? RuntimeHelpers.GetUninitializedObject(type)
+            : null;
+
+    /// <summary>Returns the value of a member that the JSON lacks.</summary>
+    /// <remarks>A generated contract treats an init accessor as a parameter, and so ignores the initializer of its property.</remarks>
+    private static object? GetMissingValue(JsonTypeInfo contract, JsonPropertyInfo property)
+    {
+        if (property.AssociatedParameter is { } parameter)
+            return (parameter.HasDefaultValue ? parameter.DefaultValue : null) ?? GetZero(property);
+
+        try
+        {
+            var constructor = contract.ConstructorAttributeProvider as ConstructorInfo;
+            var empty = contract.CreateObject?.Invoke() ?? constructor?.Invoke(new object?[constructor.GetParameters().Length]);
+            return empty is null ? GetZero(property) : property.Get!(empty);
+        }
+        catch (Exception)
+        {
+            return GetZero(property);       // the constructor or the getter needs other members
+        }
+    }
+
+    private static bool IsSame(object? missing, object? value) => (missing, value) switch
+    {
+        (null, _) or (_, null) => missing == value,
+        (string or bool or int or long or Enum, _) => missing.Equals(value),
+        (IEnumerable, _) => IsEmpty(missing) == IsEmpty(value) && ValueDigest.Compute(missing) == ValueDigest.Compute(value),
+        _ => (missing is not ValueType || missing.Equals(value)) && ValueDigest.Compute(missing) == ValueDigest.Compute(value),
+    };
+
+    /// <summary>Saves the digest of a large collection.</summary>
+    private static bool IsEmpty(object collection) =>
+        ValueShape.For(collection.GetType()).GetItems?.Invoke(collection).Cast<object?>().Any() != true;
+
+    /// <remarks>On a positional record, an attribute belongs to the parameter of the record that declares the member.</remarks>
+    private static T? FindAttribute<T>(JsonPropertyInfo property) where T : Attribute
+    {
+        if (property.AttributeProvider is not MemberInfo member) return null;
+
+        var parameters = member.DeclaringType!.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .SelectMany(constructor => constructor.GetParameters())
+            .Where(parameter => member.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))
+            .Append(property.AssociatedParameter?.AttributeProvider as ParameterInfo);
+        return member.GetCustomAttribute<T>() ?? parameters.Select(parameter => parameter?.GetCustomAttribute<T>()).OfType<T>().FirstOrDefault();
+    }
+}
