@@ -17,11 +17,12 @@ public static class Raft
     /// <param name="address">Where other nodes can reach this one; null if that is unknown.</param>
     /// <param name="maxLibraryLevel">The highest library level of the node. A higher one only imitates a later version.</param>
     /// <param name="stateMachines">All state machines of the node. By default a main one at level 1.</param>
+    /// <param name="contracts">Those of all their levels. By default none, so that the cluster records none.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
         NodeId self, ClusterConfiguration listedMembers, ProtocolOptions settings, PersistentState recovered, ulong startId,
         string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel,
-        IReadOnlyList<StateMachineSupport>? stateMachines = null)
+        IReadOnlyList<StateMachineSupport>? stateMachines = null, IReadOnlyList<RecordedContract>? contracts = null)
     {
         Require(recovered.Log.Configuration.Metadata.LibraryLevel <= maxLibraryLevel,
             "a node understands the library level of its log; this one needs a newer version of RxRaft");
@@ -32,7 +33,11 @@ public static class Raft
 
         // The entries up to a restore are committed. A copy without a quorum would otherwise show the state of its original.
         var committed = LogIndex.Max(stored.Snapshot.LastIncluded.Index, stored.Configuration.Metadata.RestoreIndex);
-        var started = stored.ResetElectionDeadline() with { CommitIndex = committed };
+        var started = stored.ResetElectionDeadline() with
+        {
+            CommitIndex = committed,
+            Identity = stored.Identity with { Contracts = contracts ?? [] },
+        };
         return ReportStart(started)
             .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, stateMachines ?? NodeInfo.DefaultMachines, address))
             .WithDerivedEffects(before: stored);            // writes the new start, and restores the snapshot

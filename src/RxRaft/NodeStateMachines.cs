@@ -34,7 +34,7 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
         var outboxes = options.Host is { } host ? host.Outboxes : options.Time.RequiresOutboxHandlers ? [] : null;
         foreach (var machine in all) machine.Accept(new DefinitionCheck(options.Id, outboxes));
 
-        var machines = new NodeStateMachines(new(options with { StateMachines = all }, [.. all.Select(machine => machine.Support)]));
+        var machines = new NodeStateMachines(new(options with { StateMachines = all }));
         foreach (var machine in all) machines.byName.Add(machine.ProtocolName, machine.Accept(machines));
         machines.Run();
         return machines;

@@ -35,6 +35,9 @@ public sealed record ClusterMetadata(
     public IReadOnlyList<StateMachineLevel> StateMachines { get; init => field = value.ToValueList(); } =
         ValueList<StateMachineLevel>.Empty;
 
+    /// <summary>The contract of each active state machine at its level. A program with another one must not run.</summary>
+    public IReadOnlyList<RecordedContract> Contracts { get; init => field = value.ToValueList(); } = ValueList<RecordedContract>.Empty;
+
     /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
     public NodeAddresses Addresses { get; init; } = [];
 
@@ -62,16 +65,18 @@ public sealed record ClusterMetadata(
 
     /// <summary>The approximate size in bytes.</summary>
     internal int Size => IsEmpty ? 0 : 48 + 16 * Disks.Count + 8 * Removed.Count + 32 * StateMachines.Count
+        + Contracts.Fold(0, static (size, contract) => size + 32 + contract.Json.Length)
         + Addresses.Fold(0, static (size, _, address) => size + 16 + address.Length)
         + AddressChanges.Fold(0, static (size, _, change) => size + 16 + change.Previous.Length + change.Announced.Length);
 
-    /// <summary>How many levels above the first one all state machines have together. It grows with each upgrade.</summary>
+    /// <summary>How often any state machine has got a higher level or another contract. It grows with each upgrade.</summary>
     internal int UpgradeCount
     {
         get
         {
             var count = Math.Max(0, FeatureLevel - 1);
             for (var i = 0; i < StateMachines.Count; i++) count += StateMachines[i].FeatureLevel - 1;
+            for (var i = 0; i < Contracts.Count; i++) count += Contracts[i].Replacements;
             return count;
         }
     }
@@ -100,6 +105,25 @@ public sealed record ClusterMetadata(
         if (FindMachineNumber(name).Case is int number) machines[number - 1] = new(name, level);
         else machines.Add(new(name, level));
         return this with { StateMachines = machines };
+    }
+
+    /// <summary>Returns the contract of a state machine; null if it is not active. It allocates nothing.</summary>
+    internal RecordedContract? FindContract(string name)
+    {
+        for (var i = 0; i < Contracts.Count; i++)
+            if (Contracts[i].StateMachine == name) return Contracts[i];
+        return null;
+    }
+
+    /// <summary>Records the contract of a state machine's active level.</summary>
+    internal ClusterMetadata WithContract(RecordedContract contract)
+    {
+        var old = FindContract(contract.StateMachine);
+        var isReplaced = old?.FeatureLevel == contract.FeatureLevel;
+        if (isReplaced && old!.Hash == contract.Hash) return this;
+
+        var recorded = contract with { Replacements = (old?.Replacements ?? 0) + (isReplaced ? 1 : 0) };
+        return this with { Contracts = [.. Contracts.Filter(other => other != old), recorded] };
     }
 
     /// <summary>Whether this pause has not ended. Unlike <see cref="Enum.HasFlag"/>, it never allocates.</summary>

@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Protocol;
 
 /// <summary>The part of a node's state that ties it to one cluster, one disk and the cluster's timeouts.</summary>
@@ -18,6 +20,9 @@ public sealed record IdentityState(NodeMetadata Stored, DiscoveryState Discovery
 
     /// <summary>The addresses of voters whose disks were replaced by entries that this node lacks.</summary>
     public NodeAddresses ReplacedVoters { get; init; } = [];
+
+    /// <summary>The contracts of all levels that the node's program supports. As leader, the node records them in the cluster.</summary>
+    public IReadOnlyList<RecordedContract> Contracts { get; init => field = value.ToValueList(); } = ValueList<RecordedContract>.Empty;
 
     /// <summary>What the node says about itself.</summary>
     public NodeInfo Info => Stored.Info;

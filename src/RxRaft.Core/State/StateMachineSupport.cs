@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Protocol;
 
 /// <summary>A state machine that a program has, with the feature levels that it supports.</summary>
@@ -9,6 +11,13 @@ public sealed record StateMachineSupport(string Name, int MinFeatureLevel, int M
 {
     /// <summary>Whether the node has needed the state machine since its start, and found it inactive. The leader activates it.</summary>
     public bool IsRequested { get; init; }
+
+    /// <summary>The <see cref="RecordedContract.Hash"/> of each supported level, from the lowest one; empty if they are unknown.</summary>
+    public IReadOnlyList<ulong> ContractHashes { get; init => field = value.ToValueList(); } = ValueList<ulong>.Empty;
+
+    /// <summary>Returns the hash of a level's contract; null if it is unknown.</summary>
+    internal ulong? FindContractHash(int level) =>
+        level - MinFeatureLevel is >= 0 and var position && position < ContractHashes.Count ? ContractHashes[position] : null;
 }
 
 /// <summary>The result of a node's latest dry run: it calls <c>UpgradeState</c> for its states, and throws the new states away.</summary>

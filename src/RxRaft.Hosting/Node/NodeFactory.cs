@@ -62,7 +62,9 @@ internal sealed class NodeFactory(
                 Protocol                      = resolved.Protocol,
                 RequestTimeout                = options.RequestTimeout,
                 Journal                       = resources.Journal,
-                CheckDeterminism              = options.CheckDeterminism ?? hostEnvironment?.IsDevelopment() ?? false,
+                CheckDeterminism              = options.CheckDeterminism,
+                AcceptContract                = options.AcceptContract,
+                IsDevelopment                 = hostEnvironment?.IsDevelopment() ?? false,
                 Host                          = hooks,
             });
             outboxes.Start(node, options, environment.Time);

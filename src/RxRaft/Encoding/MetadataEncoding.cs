@@ -47,6 +47,7 @@ internal static class MetadataEncoding
             Identity      = metadata.Identity.Value,
             Timeouts      = ToProto(metadata.Timeouts),
             StateMachines = { ToProto(metadata.StateMachines) },
+            Contracts     = { metadata.Contracts.Select(ToProto) },
             Pauses        = (uint)metadata.Pauses,
             RestoreIndex  = metadata.RestoreIndex.Value,
             RestoreTerm   = metadata.RestoreTerm.Value,
@@ -70,6 +71,7 @@ internal static class MetadataEncoding
         {
             FeatureLevel   = proto.HasFeatureLevel ? Math.Max(0, proto.FeatureLevel) : 1,
             StateMachines  = FromProto(proto.StateMachines),
+            Contracts      = [.. proto.Contracts.Select(FromProto)],
             Pauses         = (ClusterPauses)(proto.Pauses & int.MaxValue),
             RestoreIndex   = new(proto.RestoreIndex),
             RestoreTerm    = new(proto.RestoreTerm),
@@ -120,10 +122,27 @@ internal static class MetadataEncoding
         MinFeatureLevel = machine.MinFeatureLevel,
         MaxFeatureLevel = machine.MaxFeatureLevel,
         IsRequested     = machine.IsRequested,
+        ContractHashes  = { machine.ContractHashes },
     };
 
     private static StateMachineSupport FromProto(Proto.StateMachineSupport machine) =>
-        new(machine.Name, Math.Max(1, machine.MinFeatureLevel), Math.Max(1, machine.MaxFeatureLevel)) { IsRequested = machine.IsRequested };
+        new(machine.Name, Math.Max(1, machine.MinFeatureLevel), Math.Max(1, machine.MaxFeatureLevel))
+        {
+            IsRequested    = machine.IsRequested,
+            ContractHashes = machine.ContractHashes,
+        };
+
+    private static Proto.Contract ToProto(RecordedContract contract) => new()
+    {
+        StateMachine = contract.StateMachine,
+        FeatureLevel = contract.FeatureLevel,
+        Hash         = contract.Hash,
+        Json         = contract.Json,
+        Replacements = contract.Replacements,
+    };
+
+    private static RecordedContract FromProto(Proto.Contract contract) =>
+        new(contract.StateMachine, contract.FeatureLevel, contract.Hash, contract.Json) { Replacements = contract.Replacements };
 
     private static Proto.ReplayDigest ToProto(ReplayDigest digest)
     {

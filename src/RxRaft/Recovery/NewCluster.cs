@@ -59,6 +59,7 @@ internal static class NewCluster
             {
                 FeatureLevel  = configuration.Metadata.FeatureLevel,
                 StateMachines = configuration.Metadata.StateMachines,
+                Contracts     = configuration.Metadata.Contracts,
                 Pauses        = configuration.Metadata.Pauses,
                 RestoreIndex  = configuration.Metadata.RestoreIndex,
                 IsClone       = configuration.Metadata.IsClone,

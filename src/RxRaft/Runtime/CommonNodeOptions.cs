@@ -37,6 +37,17 @@ public abstract record CommonNodeOptions
     /// </remarks>
     public bool? CheckDeterminism { get; set; }
 
+    /// <summary>
+    /// Lets the node start although its contract differs from that of the active feature level. The value is the code in the error of the
+    /// start, or several codes with commas between them. By default null: no difference is accepted.
+    /// </summary>
+    /// <remarks>
+    /// Use it where no <see cref="FeatureLevelAttribute"/> can be added, as for a type of another library. You are then responsible that
+    /// both releases can read the data of each other. A code accepts only one difference, so it can stay in the configuration.
+    /// When all members have the new contract, the cluster records it. A single node in Development accepts every difference.
+    /// </remarks>
+    public string? AcceptContract { get; set; }
+
     /// <summary>Returns a deep copy. The .NET binder changes an existing object, even if its properties are init-only.</summary>
     private static ProtocolOptions CopyForBinding(ProtocolOptions protocol) => protocol is { Limits: not null, Snapshots: not null }
         ? protocol with { Limits = protocol.Limits with { }, Snapshots = protocol.Snapshots with { } }

@@ -1,4 +1,4 @@
-using System.Collections.Generic;
+using System.Linq;
 
 namespace RxRaft;
 
@@ -35,14 +35,16 @@ internal static class NodeBoot
     }
 
     /// <summary>Creates the node's first transition.</summary>
-    public static Transition Boot(
-        RaftNodeOptions options, PersistentState recovered, ulong startId, IReadOnlyList<StateMachineSupport> machines)
+    public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId)
     {
+        var contracts = options.StateMachines.SelectMany(machine => machine.RecordContracts()).ToList();
+        var hashes = contracts.ToLookup(contract => contract.StateMachine, contract => contract.Hash);
+        var machines = options.StateMachines.Select(machine => machine.Support with { ContractHashes = [.. hashes[machine.ProtocolName]] });
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
         var minTerm = options.Protocol.MinTerm ?? options.Time.DefaultMinTerm;
         var settings = options.Protocol with { MinTerm = minTerm };
         return Raft.Boot(
             options.Id, members, settings, recovered, startId, options.Transport.Address.Case as string,
-            options.Simulation.MaxLibraryLevel, machines);
+            options.Simulation.MaxLibraryLevel, [.. machines], contracts);
     }
 }

@@ -14,6 +14,7 @@ internal sealed class NodeRuntime : IDisposable
 {
     private readonly Func<MonotonicTime> now;                       // the same clock for steps and leases
     private readonly WallClockWatch? wallClock;
+    private readonly ContractCheck contracts;
     private readonly TransportMembership membership;
     private readonly SingleAssignmentDisposable pipeline = new();
     private readonly Subject<Input> reports = new();                // called from any thread; the input queue serializes them
@@ -24,9 +25,9 @@ internal sealed class NodeRuntime : IDisposable
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <param name="options">The options as the user gave them.</param>
-    /// <param name="machines">All state machines of the node.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
-    public NodeRuntime(RaftNodeOptions options, IReadOnlyList<StateMachineSupport> machines)
+    /// <exception cref="InvalidOperationException">A state machine has another contract than its cluster.</exception>
+    public NodeRuntime(RaftNodeOptions options)
     {
         NodeOptionsValidation.Validate(options);
         options = NodeBoot.WithDefaults(options);
@@ -34,7 +35,9 @@ internal sealed class NodeRuntime : IDisposable
         (options.Storage as InMemoryStorage)?.SetOwner(options.Id);
         var recovered = options.Storage.Recover();
         var startId = NodeBoot.DrawStartId(options, recovered);
-        var boot = NodeBoot.Boot(options, recovered, startId, machines);
+        var boot = NodeBoot.Boot(options, recovered, startId);
+        contracts = new(options);
+        contracts.Require(boot.State.Configuration);
 
         var queue = new RequestQueue(options.Protocol.Limits);
         Threads = NodeThreads.Create(options, queue);
@@ -114,6 +117,7 @@ internal sealed class NodeRuntime : IDisposable
         Transition Step(NodeState state, Input input)
         {
             var transition = step(state, input);
+            contracts.Require(transition.State.Configuration);      // a new member learns them only now; no effect must follow
             timing.OnStep(input, transition.State);
             Clients.Queue.OnStep(input, transition.State);
             return transition;

@@ -34,7 +34,10 @@ public sealed record RaftNodeOptions : CommonNodeOptions
     internal IReadOnlyList<RaftStateMachine> StateMachines { get; init; } = [];
 
     /// <summary><see cref="CommonNodeOptions.CheckDeterminism"/> with its default.</summary>
-    internal bool IsDeterminismChecked => CheckDeterminism ?? "Development".Equals(
+    internal bool IsDeterminismChecked => CheckDeterminism ?? IsDevelopment;
+
+    /// <summary>Whether the environment of the host is Development. Without a host, environment variables name it.</summary>
+    internal bool IsDevelopment { get; init; } = "Development".Equals(
         Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT"),
         StringComparison.OrdinalIgnoreCase);
 

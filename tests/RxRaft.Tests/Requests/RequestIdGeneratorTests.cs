@@ -55,7 +55,7 @@ public sealed class RequestIdGeneratorTests
         new(NodeBoot.DrawStartId(CreateOptions(nodeId, seed), recovered ?? PersistentState.Empty));
 
     private static PersistentState Start(PersistentState storage, ulong startId) =>
-        storage with { Metadata = NodeBoot.Boot(CreateOptions(1, seed: 7), storage, startId, machines: []).State.Identity.Stored };
+        storage with { Metadata = NodeBoot.Boot(CreateOptions(1, seed: 7), storage, startId).State.Identity.Stored };
 
     private static RaftNodeOptions CreateOptions(ulong nodeId, ulong seed) => new()
     {

@@ -12,6 +12,12 @@ internal sealed class RestartableNode(bool checksDeterminism = false)
     private readonly InMemoryStorage storage = new();
     private RaftNode? node;
 
+    /// <summary>For the next starts.</summary>
+    public string? AcceptContract { get; set; }
+
+    /// <summary>For the next starts.</summary>
+    public bool IsDevelopment { get; set; }
+
     public PlainNode<TState, TCommand, TResult> Start<TState, TCommand, TResult>(
         PlainStateMachine<TState, TCommand, TResult> stateMachine) => new(StartAll(stateMachine));
 
@@ -28,6 +34,8 @@ internal sealed class RestartableNode(bool checksDeterminism = false)
             Protocol = NodeHarness.SeededSettings,
             Scheduler = scheduler,
             CheckDeterminism = checksDeterminism,
+            AcceptContract = AcceptContract,
+            IsDevelopment = IsDevelopment,
         }, stateMachines);
         node = started;
         Run();

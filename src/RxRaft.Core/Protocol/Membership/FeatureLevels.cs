@@ -6,24 +6,31 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class FeatureLevels
 {
-    /// <summary>Returns the first entry of a term: a no-op, unless a new cluster has other state machines than the default.</summary>
+    /// <summary>Returns the first entry of a term: a no-op, unless a new cluster must record its state machines.</summary>
     /// <remarks>The level must come before the first command, which would otherwise be applied with the rules of level 1.</remarks>
     public static Payload CreateFirstPayload(NodeState state)
     {
         if (state.LastLog != LogPosition.Zero) return Payload.Noop.Instance;
 
         var first = Raise(state, state.Configuration.Metadata with { FeatureLevel = 0 }, HasHold(state), isSelected: _ => true);
-        return first is { FeatureLevel: 1, StateMachines.Count: 0 }
+        return first is { FeatureLevel: 1, StateMachines.Count: 0, Contracts.Count: 0 }
             ? Payload.Noop.Instance
             : new Payload.Configure(state.Configuration with { Metadata = first });
     }
 
-    /// <summary>Whether this node's program supports more than is active. It allocates nothing, because each heartbeat asks.</summary>
+    /// <summary>Whether this node's program supports more than is active, or has another contract.</summary>
+    /// <remarks>It allocates nothing, because each heartbeat asks.</remarks>
     public static bool SupportsMore(NodeState state)
     {
         var (metadata, own) = (state.Configuration.Metadata, state.Identity.Info);
         for (var i = 0; i < own.StateMachines.Count; i++)
-            if (own.StateMachines[i].MaxFeatureLevel > metadata.GetFeatureLevel(own.StateMachines[i].Name)) return true;
+        {
+            var machine = own.StateMachines[i];
+            var level = metadata.GetFeatureLevel(machine.Name);
+            if (machine.MaxFeatureLevel > level) return true;
+            if (machine.FindContractHash(level) is { } hash && hash != metadata.FindContract(machine.Name)?.Hash) return true;
+        }
+
         return own.LibraryLevel > metadata.LibraryLevel;
     }
 
@@ -68,6 +75,12 @@ internal static class FeatureLevels
         static int CountLevels(NodeInfo node) => node.StateMachines.Fold(0, (count, machine) => count + machine.MaxFeatureLevel);
     }
 
+    /// <summary>Returns the members that have another contract for a level than this node.</summary>
+    public static NodeIds FindOtherContracts(NodeState state, string name, int level) =>
+        state.Identity.Info.FindMachine(name)?.FindContractHash(level) is { } own
+            ? FindMembers(state, node => node.FindMachine(name)?.FindContractHash(level) is { } other && other != own)
+            : [];
+
     public static NodeIds FindFailedDryRuns(NodeState state) =>
         FindMembers(state, node => node.UpgradeDryRun == UpgradeDryRunResult.Failed);
 
@@ -99,7 +112,17 @@ internal static class FeatureLevels
 
     private static ClusterMetadata Raise(NodeState state, ClusterMetadata metadata, bool isHeld, Func<string, bool> isSelected) =>
         state.Identity.Info.StateMachines.Filter(machine => isSelected(machine.Name))
-            .Fold(metadata, (raised, machine) => raised.RaiseLevel(machine.Name, GetCommonLevel(state, machine.Name, isHeld)));
+            .Fold(metadata, (raised, machine) => Raise(state, raised, machine.Name, GetCommonLevel(state, machine.Name, isHeld)));
+
+    /// <summary>Activates a level with its contract, unless that would stop a member.</summary>
+    /// <remarks>A member with another contract at the active level runs only if it accepts the difference. Then that is recorded.</remarks>
+    private static ClusterMetadata Raise(NodeState state, ClusterMetadata metadata, string name, int level)
+    {
+        if (level < metadata.GetFeatureLevel(name) || !FindOtherContracts(state, name, level).IsEmpty) return metadata;
+
+        var raised = metadata.RaiseLevel(name, level);
+        return state.Identity.Contracts.Find(own => own.StateMachine == name && own.FeatureLevel == level).Match(raised.WithContract, raised);
+    }
 
     /// <summary>Returns the highest level of a state machine that all members support, or the lowest if it is held; 0 for none.</summary>
     /// <remarks>A member that has never run must not keep a new cluster from working, so it counts as having the lowest level.</remarks>

@@ -16,8 +16,9 @@ internal static class UpgradeText
         var lacking = FeatureLevels.FindMembers(state, node => node.FindMachine(name) is null);
         var oldest = FeatureLevels.FindOldestMembers(state);
         var failed = FeatureLevels.FindFailedDryRuns(state).Filter(oldest.Contains);
+        var level = state.Identity.Info.GetMaxFeatureLevel(name);
         var obstacle = lacking.IsEmpty
-            ? FindObstacle(failed, FeatureLevels.FindHoldingMembers(state).Filter(oldest.Contains))
+            ? FindObstacle(failed, FeatureLevels.FindHoldingMembers(state).Filter(oldest.Contains)) | FindContractObstacle(state, name, level)
             : $"not active, because it is missing at {TextFormat.Nodes(lacking)}: add it to every node";
         return obstacle.Case is string problem
             ? new RequestOutcome.Rejected(RejectionCause.StateMachineNotActive, $"{StateMachineLevel.Describe(name)} is {problem}")
@@ -35,7 +36,8 @@ internal static class UpgradeText
                 $"{tooOld.Count} of {members.Count} nodes cannot apply level {level} yet: upgrade {TextFormat.Nodes(tooOld)}");
 
         var holding = FeatureLevels.FindHoldingMembers(state);
-        var problem = FindObstacle(FeatureLevels.FindFailedDryRuns(state), holding).IfNone($"not active yet: it will be {Condition}");
+        var obstacle = FindObstacle(FeatureLevels.FindFailedDryRuns(state), holding) | FindContractObstacle(state, name, level);
+        var problem = obstacle.IfNone($"not active yet: it will be {Condition}");
         return TextFormat.Invariant($"feature level {level} is {problem}");
     }
 
@@ -62,14 +64,16 @@ internal static class UpgradeText
         if (target == state.Configuration.Metadata) return None;
 
         var changes = FeatureLevels.GetChanges(state, target);
-        var levels = changes.IsEmpty ? TextFormat.Invariant($"library level {target.LibraryLevel}") : DescribeLevels(changes);
+        var levels = !changes.IsEmpty ? DescribeLevels(changes)
+            : target.LibraryLevel == state.Configuration.Metadata.LibraryLevel ? "the accepted contract"
+            : TextFormat.Invariant($"library level {target.LibraryLevel}");
         return holding.IsEmpty
             ? $"Upgrade in progress: {levels} will be active {Condition}"
             : $"Upgrade held by HoldUpgrades at {TextFormat.Nodes(holding)}: {levels}. "
                 + "When you no longer need a rollback, run 'rxraft finish-upgrade'";
     }
 
-    /// <summary>Names the members that lack a state machine or a level that another member has.</summary>
+    /// <summary>Names the members that lack a state machine or a level of another member, or have another contract for it.</summary>
     public static Option<string> DescribeOldPrograms(NodeState state) => FeatureLevels.GetKnownMembers(state)
         .Bind(node => toSeq(node.StateMachines))
         .Choose(name => DescribeOldPrograms(state, name))
@@ -90,11 +94,21 @@ internal static class UpgradeText
     private static Option<string> DescribeOldPrograms(NodeState state, StateMachineSupport machine)
     {
         var tooOld = FeatureLevels.FindMembers(state, node => node.GetMaxFeatureLevel(machine.Name) < machine.MaxFeatureLevel);
-        if (tooOld.IsEmpty) return None;
+        var others = FeatureLevels.FindOtherContracts(state, machine.Name, machine.MaxFeatureLevel);
+        if (tooOld.IsEmpty && others.IsEmpty) return None;
 
-        return TextFormat.Invariant($"{StateMachineLevel.Describe(machine.Name)} at level {machine.MaxFeatureLevel} is missing at ")
-            + $"{TextFormat.Nodes(tooOld)}: deploy the same release to all members";
+        var problem = tooOld.IsEmpty ? DescribeOtherContracts(state, others) : $"is missing at {TextFormat.Nodes(tooOld)}";
+        return TextFormat.Invariant($"{StateMachineLevel.Describe(machine.Name)} at level {machine.MaxFeatureLevel} {problem}")
+            + ": deploy the same release to all members";
     }
+
+    private static string DescribeOtherContracts(NodeState state, NodeIds others) =>
+        $"has another contract at {TextFormat.Nodes(others)} than at {state.Self}";
+
+    private static Option<string> FindContractObstacle(NodeState state, string name, int level) =>
+        FeatureLevels.FindOtherContracts(state, name, level) is { IsEmpty: false } others
+            ? $"not active, because it {DescribeOtherContracts(state, others)}: deploy the same release to all members"
+            : None;
 
     private static Option<string> FindObstacle(NodeIds failed, NodeIds holding)
     {

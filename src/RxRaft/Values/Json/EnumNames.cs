@@ -15,7 +15,7 @@ namespace RxRaft;
 /// also writes a name such as <c>All</c>, whose meaning changes with a new flag. A value without a name is written as its number.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The fields of an enum are never trimmed")]
-internal sealed class EnumNames : JsonConverter<Enum>
+internal sealed class EnumNames : JsonConverter<object>
 {
     private const string Separator = ", ";
 
@@ -50,19 +50,20 @@ internal sealed class EnumNames : JsonConverter<Enum>
     public static bool Replaces(Type? converter) => converter is not null
         && (converter == typeof(JsonStringEnumConverter) || ValueShape.IsOneOf(converter, typeof(JsonStringEnumConverter<>)));
 
-    public override bool CanConvert(Type typeToConvert) => typeToConvert == type;
+    public override bool CanConvert(Type typeToConvert) => (Nullable.GetUnderlyingType(typeToConvert) ?? typeToConvert) == type;
 
-    public override Enum Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+    public override object Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         reader.TokenType != JsonTokenType.Number ? Parse(reader.GetString()!)
         : FromNumber(reader.TryGetInt64(out var signed) ? (ulong)signed : reader.GetUInt64());
 
-    public override void Write(Utf8JsonWriter writer, Enum value, JsonSerializerOptions options) => writer.WriteStringValue(Format(value));
+    public override void Write(Utf8JsonWriter writer, object value, JsonSerializerOptions options) =>
+        writer.WriteStringValue(Format((Enum)value));
 
-    public override Enum ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+    public override object ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         Parse(reader.GetString()!);
 
-    public override void WriteAsPropertyName(Utf8JsonWriter writer, Enum value, JsonSerializerOptions options) =>
-        writer.WritePropertyName(Format(value));
+    public override void WriteAsPropertyName(Utf8JsonWriter writer, object value, JsonSerializerOptions options) =>
+        writer.WritePropertyName(Format((Enum)value));
 
     private static EnumValue CreateValue(FieldInfo field)
     {

@@ -1,0 +1,39 @@
+using System.Collections.Generic;
+
+namespace RxRaft;
+
+/// <summary>Keeps a program from running in a cluster whose data has other names or types. Not thread-safe.</summary>
+/// <remarks>See <see cref="FeatureLevelAttribute"/>. A node that lacks an active level or state machine stops applying instead.</remarks>
+internal sealed class ContractCheck(RaftNodeOptions options)
+{
+    private IReadOnlyList<RecordedContract>? lastChecked;
+
+    /// <summary>Checks the state machines of the node against the latest configuration. It is quick if that has not changed.</summary>
+    /// <exception cref="InvalidOperationException">One has another contract. The message names the members and the remedies.</exception>
+    public void Require(ClusterConfiguration configuration)
+    {
+        var contracts = configuration.Metadata.Contracts;
+        if (ReferenceEquals(contracts, lastChecked)) return;
+
+        var acceptsAll = options.IsDevelopment && configuration.MemberSet.Count == 1;
+        if (!acceptsAll && !contracts.Equals(lastChecked))
+            foreach (var machine in options.StateMachines) Require(machine, configuration.Metadata.FindContract(machine.ProtocolName));
+        lastChecked = contracts;
+    }
+
+    private void Require(RaftStateMachine machine, RecordedContract? recorded)
+    {
+        if (recorded is not { FeatureLevel: var level } || level < machine.MinFeatureLevel || level > machine.MaxFeatureLevel) return;
+
+        var hash = machine.Contract.GetHash(level);
+        var code = TextFormat.Invariant($"{(uint)StableHash.Add(recorded.Hash, hash):x8}");
+        if (hash == recorded.Hash || options.AcceptContract?.Contains(code, StringComparison.OrdinalIgnoreCase) == true) return;
+        if (machine.Contract.DescribeDifferences(recorded.Json, level) is not { } differences) return;
+
+        throw new InvalidOperationException(
+            TextFormat.Invariant($"{options.Id} cannot run this release: the stored data of {machine.GetType().Name} has changed ")
+            + TextFormat.Invariant($"without a new feature level, and the cluster is at level {level}. ")
+            + $"{differences}. No data was changed, so the previous release starts again. "
+            + $"If both releases can read the data of each other, you can accept the difference with {nameof(options.AcceptContract)}={code}");
+    }
+}
