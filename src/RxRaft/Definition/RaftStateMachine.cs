@@ -80,8 +80,9 @@ public abstract class RaftStateMachine
     internal StateMachineSupport Support => new(ProtocolName, MinFeatureLevel, MaxFeatureLevel);
 
     /// <summary>Returns the contract of each supported level, from the lowest one.</summary>
-    internal IEnumerable<RecordedContract> RecordContracts() => Enumerable.Range(MinFeatureLevel, MaxFeatureLevel - MinFeatureLevel + 1)
-        .Select(level => new RecordedContract(ProtocolName, level, Contract.GetHash(level), Contract.ToJson(level)));
+    internal virtual IEnumerable<RecordedContract> RecordContracts() =>
+        Enumerable.Range(MinFeatureLevel, MaxFeatureLevel - MinFeatureLevel + 1)
+            .Select(level => new RecordedContract(ProtocolName, level, Contract.GetHash(level), Contract.ToJson(level)));
 
     /// <summary>Creates the error for a caller that asks a node or client for a state which it does not have.</summary>
     internal static InvalidOperationException CreateMissing(string owner, Type state, IEnumerable<RaftStateMachine> known)

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Linq;
 
 namespace RxRaft;
 
@@ -22,6 +23,8 @@ internal abstract class StateMachineWrapper<TState> : RaftStateMachine<TState>
     internal override ISerializer<RaftResult> ResultSerializer => inner.ResultSerializer;
 
     internal sealed override StateMachineContract Contract => inner.Contract;
+
+    internal sealed override IEnumerable<RecordedContract> RecordContracts() => inner.RecordContracts().Any() ? base.RecordContracts() : [];
 
     public sealed override bool AllowsMutableTypes => inner.AllowsMutableTypes;
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Generic;
 using System.IO;
 using System.Linq;
 using System.Text;
@@ -41,6 +42,9 @@ internal sealed class KeyValueStateMachine : RaftStateMachine<StringMap>
 
     /// <remarks>Not JSON, because swarms spend much of their time here.</remarks>
     protected override ISerializer<T>? CreateSerializer<T>() => Serializers.OfType<ISerializer<T>>().FirstOrDefault();
+
+    /// <remarks>This store has only one release. Without a contract, its log begins with a no-op, as in the figures of the paper.</remarks>
+    internal override IEnumerable<RecordedContract> RecordContracts() => [];
 
     private static BinarySerializer<T> ForCommand<T>(Func<T, (Option<string>, string)> split, Func<string, Option<string>, string, T> join)
         where T : KeyValueCommand => new(

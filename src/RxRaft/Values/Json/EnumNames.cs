@@ -50,7 +50,7 @@ internal sealed class EnumNames : JsonConverter<object>
     public static bool Replaces(Type? converter) => converter is not null
         && (converter == typeof(JsonStringEnumConverter) || ValueShape.IsOneOf(converter, typeof(JsonStringEnumConverter<>)));
 
-    public override bool CanConvert(Type typeToConvert) => (Nullable.GetUnderlyingType(typeToConvert) ?? typeToConvert) == type;
+    public override bool CanConvert(Type typeToConvert) => WithoutNull(typeToConvert) == type;
 
     public override object Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         reader.TokenType != JsonTokenType.Number ? Parse(reader.GetString()!)
@@ -64,6 +64,8 @@ internal sealed class EnumNames : JsonConverter<object>
 
     public override void WriteAsPropertyName(Utf8JsonWriter writer, object value, JsonSerializerOptions options) =>
         writer.WritePropertyName(Format((Enum)value));
+
+    private static Type WithoutNull(Type type) => Nullable.GetUnderlyingType(type) ?? type;
 
     private static EnumValue CreateValue(FieldInfo field)
     {
@@ -110,12 +112,15 @@ internal sealed class EnumNames : JsonConverter<object>
     private Enum ToEnum(ulong bits) => (Enum)Enum.ToObject(type, bits);
 
     /// <summary>Offers the converters for all enums that have none of the application.</summary>
-    public sealed class Factory : JsonConverterFactory
+    /// <param name="others">The converters of the application.</param>
+    /// <remarks>It takes nullable enums too, because a generated contract needs a converter of exactly the enum to make one for them.</remarks>
+    public sealed class Factory(JsonConverter[] others) : JsonConverterFactory
     {
-        public override bool CanConvert(Type typeToConvert) => typeToConvert.IsEnum
-            && (typeToConvert.GetCustomAttribute<JsonConverterAttribute>() is not { } own || Replaces(own.ConverterType));
+        public override bool CanConvert(Type typeToConvert) => WithoutNull(typeToConvert) is { IsEnum: true } type
+            && (type.GetCustomAttribute<JsonConverterAttribute>() is not { } own || Replaces(own.ConverterType))
+            && !others.Any(other => other.CanConvert(type));
 
-        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) => For(typeToConvert);
+        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) => For(WithoutNull(typeToConvert));
     }
 }
 

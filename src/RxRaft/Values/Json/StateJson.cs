@@ -62,7 +62,7 @@ internal static class StateJson
 
         foreach (var converter in options.Converters.Where(converter => EnumNames.Replaces(converter.GetType())))
             copy.Converters.Remove(converter);
-        copy.Converters.Add(new EnumNames.Factory());
+        copy.Converters.Add(new EnumNames.Factory([.. copy.Converters]));
         copy.DictionaryKeyPolicy = null;        // it renames keys only when they are written
         copy.UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip;
         copy.TypeInfoResolver = copy.TypeInfoResolver!

@@ -55,6 +55,7 @@ public sealed class EnumNamesTests
     [InlineData("\"OnHold\"")]
     [InlineData("\"Open, Settled\"")]
     [InlineData("1")]
+    [InlineData("null")]
     [InlineData("\"1\"")]
     public void Value_of_another_program_is_never_taken_for_one_of_this_program(string json) =>
         Assert.Throws<JsonException>(() => new SystemTextJsonSerializer<Status>().Deserialize(Encoding.UTF8.GetBytes(json)));
