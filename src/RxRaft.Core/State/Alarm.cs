@@ -67,16 +67,6 @@ public sealed record AlarmKind(string Name)
     /// </remarks>
     public static readonly AlarmKind ApplyStopped = new(nameof(ApplyStopped));
 
-    /// <summary>
-    /// The replay of the log has given another state than before the restart, but the cause may be harmless: changed types, or another
-    /// order of items. The node serves as usual.
-    /// </summary>
-    /// <remarks>
-    /// If the release has changed a rule without a feature level, roll it back before the node takes a snapshot. If it has only changed the
-    /// types of the state, or <c>GetComparedValue</c>, do nothing. The alarm ends after an hour, or with a restart.
-    /// </remarks>
-    public static readonly AlarmKind ReplayDiffers = new(nameof(ReplayDiffers));
-
     /// <summary>The named command or read has not returned for 2 s.</summary>
     /// <remarks>Take a stack dump with <c>dotnet-stack report</c>, and then restart the node.</remarks>
     public static readonly AlarmKind StateMachineStalled = new(nameof(StateMachineStalled));
@@ -227,7 +217,7 @@ public sealed record AlarmKind(string Name)
         IdentityRejected, SnapshotFailed, StateDiverged, ApplyStopped, StateMachineStalled, UpgradeFailed, LowDiskSpace,
         IncomingSnapshotDropped, TimerStuck, WallClockDisagrees, OutboxStuck, OutboxPaused, RestoreUnconfirmed, CertificateRefused,
         CertificateExpiring, MemberUnreachable, NoLeaderWork, LeaderWorkFailing, LeaderWorkStuck, TimeoutsTooShort, WritesStalled,
-        SnapshotDamaged, LogDamaged, ReplayDiffers, ClientLimitReached, StateNearlyFull, StateFull, TimerHangs,
+        SnapshotDamaged, LogDamaged, ClientLimitReached, StateNearlyFull, StateFull, TimerHangs,
     }.AsSeq();
 
     /// <summary>Returns the name.</summary>

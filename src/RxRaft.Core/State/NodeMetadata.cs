@@ -69,7 +69,7 @@ public sealed record NodeMetadata(
     public Seq<DiskId> ReplacedDisks { get; init; }
 
     /// <summary>The latest digest for <see cref="ProtocolOptions.CheckReplay"/>; null if there is none.</summary>
-    public ReplayDigest? ReplayDigest { get; init; }
+    public StateDigest? ReplayDigest { get; init; }
 
     /// <summary>Whether all members are equal. The generated method would start LanguageExt's scan of all types.</summary>
     public bool Equals(NodeMetadata? other) =>

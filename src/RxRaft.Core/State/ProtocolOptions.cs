@@ -46,9 +46,8 @@ public sealed record ProtocolOptions
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Whether the node stores a digest of its state, and compares it with the replay of its log after a restart. If the types are
-    /// unchanged, and both the objects and their serialized data differ, the node stops applying. Another difference can raise
-    /// <see cref="AlarmKind.ReplayDiffers"/>. That finds a rule that was changed without a feature level. A start with false deletes the
+    /// Whether the node stores a digest of its state, and compares it with the replay of its log after a restart. If the stored data
+    /// differs, the node stops applying. That finds a rule that was changed without a feature level. A start with false deletes the
     /// digest, and so accepts the other state. Default: true.
     /// </summary>
     public bool CheckReplay { get; init; } = true;

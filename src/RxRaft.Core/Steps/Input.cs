@@ -183,7 +183,7 @@ public abstract record Input
 
     /// <summary>The state machine has computed a digest that the node must store for its next start.</summary>
     /// <param name="Digest">It replaces the stored one.</param>
-    public sealed record ReplayDigestComputed(ReplayDigest Digest) : Input;
+    public sealed record ReplayDigestComputed(StateDigest Digest) : Input;
 
     /// <summary>The snapshot that an <see cref="Effect.TakeSnapshot"/> has requested is durable.</summary>
     /// <remarks>The previous snapshot stays in use until an <see cref="Effect.Persist"/> replaces it.</remarks>

@@ -46,7 +46,7 @@ internal static class ReplayTranscript
         Input.LeaderWorkChanged(var timeout) => $"{self}  the leader's work {(timeout > TimeSpan.Zero ? "begins" : "has ended")}",
         Input.BeginShutdown(var request) => $"{self}  {request} begins the shutdown",
         Input.TransferLeadership(var request, var target) => $"{self}  {request} requests a leadership transfer to {target}",
-        Input.DigestComputed(var digest) => TextFormat.Invariant($"{self}  the state at {digest.Index} has the digest {digest.Value:x16}"),
+        Input.DigestComputed(var digest) => $"{self}  the state has the digest {digest}",
         Input.ReplayDigestComputed(var digest) => $"{self}  the digest at {digest.LastApplied.Index} is ready for the next start",
         Input.StateMachineMeasured(var status) => $"{self}  load of the state machine: {status.Load}",
         Input.WallClockChanged => $"{self}  the wall clock was set",

@@ -30,7 +30,7 @@ internal static class MessageSize
         RaftMessage.InstallSnapshotReply => NumberBytes + PositionBytes + NumberBytes + FlagBytes,
         RaftMessage.TimeoutNow or RaftMessage.ReadIndex or RaftMessage.ReadClock => NumberBytes,
         RaftMessage.ReadClockReply => 2 * NumberBytes,
-        RaftMessage.ReportDigest => 3 * NumberBytes,
+        RaftMessage.ReportDigest m => (2 + 4 * m.Digest.StateMachines.Count) * NumberBytes,
         RaftMessage.ReadIndexReply => NumberBytes + FlagBytes + NumberBytes,
         RaftMessage.Forward forward => 4 + forward.Proposals.Sum(proposal => FlagBytes + GetBytes(proposal.Payload)),
         RaftMessage.ForwardReply => 2 * NumberBytes + FlagBytes + NumberBytes,

@@ -45,7 +45,7 @@ public static class Transcript
         RaftMessage.InstallSnapshotReply m =>
             $" {m.Round}, up to {m.LastIncluded}, {(m.Installed ? "installed" : $"{m.ReceivedBytes} bytes received")}",
         RaftMessage.TimeoutNow m => $" {m.Round}{DescribeLeases(m.Leases)}",
-        RaftMessage.ReportDigest m => TextFormat.Invariant($" {m.Digest.Value:x16} at {m.Digest.Index}"),
+        RaftMessage.ReportDigest m => $" {m.Digest}",
         RaftMessage.ReadClock or RaftMessage.ReadClockReply => "",
         RaftMessage.ReadIndex m => $" {m.Round}",
         RaftMessage.ReadIndexReply m => $" {m.Round}, {m.Index.Match(index => $"commit index {index}", "not available")}",

@@ -116,7 +116,7 @@ internal static class ControlMessageReader
         new(new(proto.Term), new(proto.Round)) { Leases = ReadLeases(proto.Leases), IsAutomatic = proto.IsAutomatic };
 
     private static RaftMessage.ReportDigest FromProto(Proto.ReportDigest proto) =>
-        new(new(proto.Term), new(new(proto.Index), proto.Schema, proto.Value));
+        new(new(proto.Term), MetadataEncoding.FromProto(proto.Digest));
 
     private static RaftMessage.ReadClock FromProto(Proto.ReadClock proto) => new(new(proto.Term), ReadSentAt(proto.SentAt));
 

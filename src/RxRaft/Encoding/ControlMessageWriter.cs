@@ -51,7 +51,7 @@ internal static class ControlMessageWriter
         RaftMessage.TimeoutNow(var term, var round) { Leases: var leases, IsAutomatic: var isAutomatic } =>
             new Proto.TimeoutNow { Term = term.Value, Round = round.Value, Leases = ToProto(leases), IsAutomatic = isAutomatic },
         RaftMessage.ReportDigest(var term, var digest) =>
-            new Proto.ReportDigest { Term = term.Value, Index = digest.Index.Value, Schema = digest.Schema, Value = digest.Value },
+            new Proto.ReportDigest { Term = term.Value, Digest = MetadataEncoding.ToProto(digest) },
         RaftMessage.ReadClock(var term, var sentAt) => new Proto.ReadClock { Term = term.Value, SentAt = sentAt.SinceStart.Ticks },
         RaftMessage.ReadClockReply(var term, var sentAt, var wallClock) { IsOutvoted: var outvoted } =>
             new Proto.ReadClockReply { Term = term.Value, SentAt = sentAt.SinceStart.Ticks, WallClock = wallClock, Outvoted = outvoted },

@@ -144,17 +144,28 @@ internal static class MetadataEncoding
     private static RecordedContract FromProto(Proto.Contract contract) =>
         new(contract.StateMachine, contract.FeatureLevel, contract.Hash, contract.Json) { Replacements = contract.Replacements };
 
-    private static Proto.ReplayDigest ToProto(ReplayDigest digest)
+    public static Proto.StateDigest ToProto(StateDigest digest) => new()
     {
-        var proto = new Proto.ReplayDigest { Term = digest.LastApplied.Term.Value, Index = digest.LastApplied.Index.Value };
-        foreach (var (name, schema, value, data) in digest.StateMachines)
-            proto.StateMachines.Add(new Proto.StateMachineDigest { StateMachine = name, Schema = schema, Value = value, Data = data });
-        return proto;
-    }
+        Term          = digest.LastApplied.Term.Value,
+        Index         = digest.LastApplied.Index.Value,
+        StateMachines = { digest.StateMachines.Map(ToProto) },
+    };
 
-    private static ReplayDigest FromProto(Proto.ReplayDigest proto) => new(
-        new(new(proto.Term), new(proto.Index)),
-        toSeq(proto.StateMachines.Select(one => new StateMachineDigest(one.StateMachine, one.Schema, one.Value, one.Data))).Strict());
+    public static StateDigest FromProto(Proto.StateDigest? proto) => proto is null
+        ? throw new InvalidFrameException("A StateDigest is missing")
+        : new(new(new(proto.Term), new(proto.Index)), toSeq(proto.StateMachines.Select(FromProto)).Strict());
+
+    private static Proto.StateMachineDigest ToProto(StateMachineDigest digest) => new()
+    {
+        StateMachine = digest.StateMachine,
+        Contract     = digest.Contract,
+        Schema       = digest.Schema,
+        Value        = digest.Value,
+        Data         = digest.Data,
+    };
+
+    private static StateMachineDigest FromProto(Proto.StateMachineDigest proto) =>
+        new(proto.StateMachine, proto.Contract, proto.Schema, proto.Value, proto.Data);
 
     private static IEnumerable<Proto.StateMachineLevel> ToProto(IReadOnlyList<StateMachineLevel> machines) => machines
         .Select(one => new Proto.StateMachineLevel { Name = one.Name, FeatureLevel = one.FeatureLevel == 1 ? 0 : one.FeatureLevel });

@@ -42,7 +42,7 @@ internal sealed class StepReader(int maxItems)
             Kind.TransferLeadership => new Input.TransferLeadership(ReadSingleRequest(step), new(step.NodeId)),
             Kind.LeaderWorkChanged => new Input.LeaderWorkChanged(TreeCodec.Read<TimeSpan>(step.Value ?? new())),
             Kind.DigestComputed => new Input.DigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
-            Kind.ReplayDigestComputed => new Input.ReplayDigestComputed(TreeCodec.Read<ReplayDigest>(step.Value ?? new())),
+            Kind.ReplayDigestComputed => new Input.ReplayDigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
             Kind.StateMachineMeasured => new Input.StateMachineMeasured(TreeCodec.Read<ApplyStatus>(step.Value ?? new())),
             Kind.StorageMeasured => new Input.StorageMeasured(TreeCodec.Read<StorageStatus>(step.Value ?? new())),
             Kind.ProbeStorage => new Input.ProbeStorage(),

@@ -10,6 +10,14 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
 {
     private const int BatchBytes = 64 << 10;
 
+    /// <summary>What the node had computed from this log, so that a later release can check its replay; null if there is none.</summary>
+    /// <remarks>It is that of an entry after the snapshot, but not always of the last one.</remarks>
+    public StateDigest? ReplayDigest
+    {
+        get;
+        init => field = value is { LastApplied: var last } && last.Index > Log.Base.Index && Log.Contains(last) ? value : null;
+    }
+
     public BackupInfo Describe(long size) => new()
     {
         Cluster = Cluster.Name,
@@ -45,6 +53,7 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
         buffer.WriteVarint((ulong)CreatedAt.UtcTicks);
         buffer.WriteByte(MayBeStale ? (byte)1 : (byte)0);
         buffer.WriteCheckpoint(new(Term, None, new(Log.Snapshot, Log.Snapshot.Size == 0 ? 0UL : 1UL, Checksum: 0), Log.Base, Log.Base));
+        if (ReplayDigest is not null) buffer.WriteMessage(MetadataEncoding.ToProto(ReplayDigest));
         yield return buffer.Written.ToArray();
 
         foreach (var change in SplitIntoChanges(Term, Log))
@@ -68,10 +77,14 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
         var log = new LogBuilder();
         Check(block.ReadRecord() is LogRecord.Checkpoint(var start) && start.Base == start.Last
             && start.Base == start.SnapshotFile.Snapshot.LastIncluded ? log.BeginSegment(1, start) : "the snapshot is missing");
+        var digest = block.Remaining > 0 ? block.ReadMessage(Proto.StateDigest.Parser, MetadataEncoding.FromProto) : null;
         while ((block = readBlock()).Remaining > 0)
             Check(block.ReadRecord() is LogRecord.Change { File.IsNone: true } change ? log.AddChange(change) : "a second snapshot");
         Check(log.FindError());
-        return new(cluster, node, new(ticks, TimeSpan.Zero), mayBeStale, log.Summary.CurrentTerm, log.BuildState().Log);
+        return new(cluster, node, new(ticks, TimeSpan.Zero), mayBeStale, log.Summary.CurrentTerm, log.BuildState().Log)
+        {
+            ReplayDigest = digest,
+        };
 
         void Check(string? error)
         {

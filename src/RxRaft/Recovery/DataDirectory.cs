@@ -61,6 +61,7 @@ internal static class DataDirectory
             ? []
             : await MemberProbe.RequireSilenceAsync(old, options, cancellationToken).ConfigureAwait(false);
         var state = NewCluster.Create(old.Log, old.Term, node, DateTimeOffset.UtcNow, options.IsCloneOf(old));
+        state = state with { Metadata = state.Metadata! with { ReplayDigest = old.ReplayDigest } };
         try
         {
             var files = RealFileSystem.OpenExisting(RealFileSystem.OpenOrCreate(directory).Directory, FileAccess.ReadWrite);

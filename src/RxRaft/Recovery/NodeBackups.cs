@@ -48,7 +48,8 @@ public static class NodeBackups
             if (stream is Stream bytes)
             {
                 var rest = log.WithSnapshot(snapshot, snapshot.LastIncluded);
-                return new(new(cluster, node.Id, DateTimeOffset.UtcNow, allowStale, node.State.CurrentTerm, rest), bytes);
+                var contents = new BackupContents(cluster, node.Id, DateTimeOffset.UtcNow, allowStale, node.State.CurrentTerm, rest);
+                return new(contents with { ReplayDigest = state.Identity.Stored.ReplayDigest }, bytes);
             }
 
             // The snapshot is not stored yet, or has just been replaced.

@@ -47,7 +47,10 @@ internal sealed record StoppedStorage(string Directory, ClusterName Cluster, Nod
         var log     = storage.Log.WithSnapshot(storage.Log.Snapshot, storage.Log.Snapshot.LastIncluded);
         var reader  = new SnapshotReader(files, storage.Contents.Summary.SnapshotFile);
         return new(
-            new(storage.Cluster, storage.Node, DateTimeOffset.UtcNow, MayBeStale: true, storage.State.CurrentTerm, log),
+            new(storage.Cluster, storage.Node, DateTimeOffset.UtcNow, MayBeStale: true, storage.State.CurrentTerm, log)
+            {
+                ReplayDigest = storage.State.Metadata?.ReplayDigest,
+            },
             new SnapshotStream(log.Snapshot.Size, reader.Read, reader.ReleaseReference));
     }
 

@@ -35,12 +35,6 @@ internal static class ApplyReports
             + "Restart the node with the release that it ran before. If that release was the faulty one, replace the node instead. "
             + $"To accept the other state instead, start it once with {nameof(ProtocolOptions.CheckReplay)}=false");
 
-    public static Input.AlarmChanged ForSuspectReplay(string name, LogIndex index) => new(
-        AlarmKind.ReplayDiffers,
-        $"The log up to {index} may now give {StateMachineLevel.Describe(name)} other data than before the restart. "
-            + "That is harmless if this release has only changed its types or GetComparedValue. "
-            + "If it has changed a rule without a feature level, roll it back now");
-
     private static string GetAdvice(Exception failure) =>
         failure is StorageCorruptionException ? "It waits for a snapshot from the leader"
         : LocalFailures.IsLocal(failure) ? "Remove the cause and restart it"

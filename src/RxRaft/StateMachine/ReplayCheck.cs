@@ -1,32 +1,27 @@
 using System.IO;
 using System.Linq;
 using System.Reactive.Concurrency;
-using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Compares the replay of the log with the <see cref="ReplayDigest"/> of the last run, and then computes new digests.</summary>
+/// <summary>Compares the replay of the log with the <see cref="StateDigest"/> of the last run, and then computes new digests.</summary>
 /// <param name="replica">Has the states. It is used only on <paramref name="scheduler"/>.</param>
 /// <param name="expected">The digest from the storage; null if there is none, and once the replay has passed it.</param>
 /// <param name="scheduler">Applies commands. It runs all members that do not say otherwise.</param>
 /// <param name="background">Computes the new digests while commands are being applied.</param>
 /// <param name="progress">Tells a monitor why the replay pauses.</param>
-/// <param name="report">Passes new digests and alarms to the node.</param>
+/// <param name="report">Passes new digests to the node.</param>
 internal sealed class ReplayCheck(
-    Replica replica, ReplayDigest? expected, IScheduler scheduler, IScheduler background, StateMachineProgress progress,
+    Replica replica, StateDigest? expected, IScheduler scheduler, IScheduler background, StateMachineProgress progress,
     Action<Input> report) : IDisposable
 {
-    /// <summary>Long enough for an alert. No fact can end the suspicion, and a restart should not be needed for that.</summary>
-    private static readonly TimeSpan AlarmTime = TimeSpan.FromHours(1);
-
     /// <summary>Digests need 1 % of a processor. Each also costs a write to the disk.</summary>
     private readonly ThrottledWorker worker =
         new(background, timers: background) { PauseFactor = 100, MinDelay = TimeSpan.FromSeconds(1) };
 
-    private readonly SerialDisposable alarmEnd = new();
     private LogPosition lastApplied;
     private bool hasNewCommands;
 
@@ -85,11 +80,7 @@ internal sealed class ReplayCheck(
     }
 
     /// <summary>Starts no more digests. Thread-safe.</summary>
-    public void Dispose()
-    {
-        worker.Dispose();
-        alarmEnd.Dispose();
-    }
+    public void Dispose() => worker.Dispose();
 
     private static bool HasCommand(LogEntries entries)
     {
@@ -111,14 +102,9 @@ internal sealed class ReplayCheck(
         if (lastApplied != digest.LastApplied) return null;     // a snapshot has replaced the entry
 
         progress.OnStarted(StateMachineActivity.CheckingReplay, lastApplied.Index);
-        var verdicts = replica.Copy().ToLookup(state => state.CompareReplay(digest.StateMachines), state => state.MachineName);
-        if (verdicts[ReplayVerdict.Different].FirstOrDefault() is { } wrong)
-            return ApplyReports.ForDifferentReplay(wrong, lastApplied.Index);
-        if (verdicts[ReplayVerdict.Suspect].FirstOrDefault() is not { } suspect) return null;
-
-        report(ApplyReports.ForSuspectReplay(suspect, lastApplied.Index));
-        alarmEnd.Disposable = background.Schedule(AlarmTime, () => report(new Input.AlarmChanged(AlarmKind.ReplayDiffers, None)));
-        return null;
+        return replica.Copy().FirstOrDefault(state => state.HasOtherDataThan(digest)) is { } wrong
+            ? ApplyReports.ForDifferentReplay(wrong.MachineName, lastApplied.Index)
+            : null;
     }
 
     /// <remarks>A copy after each batch of commands would slow them, so the states are copied only when the digest is due.</remarks>
@@ -134,11 +120,23 @@ internal sealed class ReplayCheck(
         return () =>
         {
             // The states are at a later entry if a snapshot has replaced them.
-            if (states is [var first, ..] && first.LastApplied == position.Index) report(ComputeDigest(position, states));
+            if (states is [var first, ..] && first.LastApplied == position.Index) ReportDigest(position, states);
             reported?.SetResult();
         };
     }
 
-    private static Input.ReplayDigestComputed ComputeDigest(LogPosition position, IStateCopy[] states) =>
-        new(new(position, toSeq(states.Select(state => state.ComputeReplayDigest()).Somes()).Strict()));
+    private void ReportDigest(LogPosition position, IStateCopy[] states) =>
+        report(new Input.ReplayDigestComputed(new(position, toSeq(states.Select(TryComputeDigest).Somes()).Strict())));
+
+    private static Option<StateMachineDigest> TryComputeDigest(IStateCopy state)
+    {
+        try
+        {
+            return state.ComputeDigest();
+        }
+        catch (Exception)
+        {
+            return None;        // snapshots and the comparison between nodes run the same code, and report the cause
+        }
+    }
 }

@@ -66,13 +66,11 @@ internal sealed class StateMachineWorker(
         .Finally(() => replica.End(reason: null));
 
     /// <summary>Computes the digest with which the nodes compare their states.</summary>
-    private static Input ComputeDigest(IStateCopy[] states)
+    private static Input ComputeDigest(LogPosition position, IStateCopy[] states)
     {
         try
         {
-            var (schema, value) = states.Select(state => state.ComputeDigest())
-                .Aggregate((all, next) => (StableHash.Add(all.Schema, next.Schema), StableHash.Add(all.Value, next.Value)));
-            return new Input.DigestComputed(new(states[0].LastApplied, schema, value));
+            return new Input.DigestComputed(new(position, toSeq(states.Select(state => state.ComputeDigest()).Somes()).Strict()));
         }
         catch (Exception failure)
         {
@@ -123,7 +121,10 @@ internal sealed class StateMachineWorker(
 
         var results = Observable.Return<Input>(applied);
         if (!failedCommands.IsEmpty) results = failedCommands.ToObservable(Scheduler.Immediate).Concat(results);
-        if (statesToCheck is [_, ..]) digests.Enqueue(() => report(ComputeDigest(statesToCheck)), skipsPause: true);
+        if (statesToCheck is not [var first, ..]) return results;
+
+        var check = workItem.Entries[(int)(first.LastApplied.Value - workItem.Entries[0].Index.Value)].Position;
+        digests.Enqueue(() => report(ComputeDigest(check, statesToCheck)), skipsPause: true);
         return results;
     }
 

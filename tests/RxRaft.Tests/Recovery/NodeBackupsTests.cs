@@ -29,6 +29,19 @@ public sealed class NodeBackupsTests
         Assert.Equal("state"u8.ToArray(), bytes[^37..^32]);
     }
 
+    [Theory]
+    [InlineData(2, false), InlineData(5, true), InlineData(7, false)]
+    public async Task Backup_has_the_stored_digest_if_its_replay_reaches_that_entry(ulong index, bool hasDigest)
+    {
+        var term = StorageTestData.Entries(from: 3, count: 4).LastLog.Term;
+        var digest = new StateDigest(new(term, new(index)), Seq1(new StateMachineDigest("orders", 1, 2, 3, 4)));
+        await using var node = StartAlone(CreateUsedStorage(digest), TimeSpan.FromMinutes(1));
+
+        var bytes = await (await node.CreateBackupAsync(OldCluster.Name, allowStale: true)).ToBytes();
+
+        Assert.Equal(hasDigest ? digest : null, BackupFile.Read(new MemoryStream(bytes), "b", _ => { }).ReplayDigest);
+    }
+
     [Fact]
     public async Task Blank_node_gives_no_backup()
     {
@@ -37,7 +50,7 @@ public sealed class NodeBackupsTests
         await Assert.ThrowsAsync<RaftRequestException>(() => node.CreateBackupAsync(OldCluster.Name, allowStale: true));
     }
 
-    private static InMemoryStorage CreateUsedStorage()
+    private static InMemoryStorage CreateUsedStorage(StateDigest? digest = null)
     {
         // The node has no state machine, so it would stop applying in a cluster that has one.
         var configuration = ThreeVoters with { Metadata = OldCluster.Metadata with { FeatureLevel = 0 } };
@@ -45,7 +58,8 @@ public sealed class NodeBackupsTests
         var storage = new InMemoryStorage();
         StorageTestData.Complete(storage.WriteSnapshotChunk(StorageTestData.Chunk(snapshot, 0, "state")));
         StorageTestData.Complete(storage.Persist(StorageTestData.CreateSnapshotChange(snapshot)));
-        StorageTestData.Complete(storage.Persist(StorageTestData.Entries(from: 3, count: 4) with { Metadata = OldCluster.Stored }));
+        var metadata = OldCluster.Stored with { ReplayDigest = digest };
+        StorageTestData.Complete(storage.Persist(StorageTestData.Entries(from: 3, count: 4) with { Metadata = metadata }));
         return storage;
     }
 

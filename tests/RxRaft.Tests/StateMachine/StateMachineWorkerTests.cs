@@ -114,7 +114,7 @@ public sealed class StateMachineWorkerTests
         background.Start();
 
         var digest = Assert.IsType<Input.DigestComputed>(Assert.Single(digests)).Digest;
-        Assert.Equal((4ul, ValueDigest.Compute(Array("a"))), (digest.Index.Value, digest.Value));
+        Assert.Equal((4ul, ValueDigest.Compute(Array("a"))), (digest.LastApplied.Index.Value, Assert.Single(digest.StateMachines).Value));
 
         static LogEntry Check(ulong index) => new(new(new Term(1), new LogIndex(index)), Payload.CheckState.Instance);
     }

@@ -38,10 +38,8 @@ internal static class GeneratedInputs
         GeneratedMessages.Request.Select(request => (Input)new Input.TakeSnapshot(request)),
         GeneratedMessages.Request.Select(request => (Input)new Input.BeginShutdown(request)),
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),
-        Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, (index, schema, value) =>
-            (Input)new Input.DigestComputed(new StateDigest(index, schema, value))),
-        Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, Gen.ULong, (index, schema, value, data) =>
-            (Input)new Input.ReplayDigestComputed(new(new(new(1), index), Seq1(new StateMachineDigest("locks", schema, value, data))))),
+        GeneratedMessages.Digest.Select(digest => (Input)new Input.DigestComputed(digest)),
+        GeneratedMessages.Digest.Select(digest => (Input)new Input.ReplayDigestComputed(digest)),
         Gen.Select(Gen.Enum<StateMachineLoad>(), Gen.Bool, Gen.ULong, (load, isSaturated, index) =>
             (Input)new Input.StateMachineMeasured(new(load, isSaturated, isSaturated ? None : Some(new StalledWork(new(index), "work"))))),
         Gen.String[Gen.Char.AlphaNumeric].Select(text => (Input)new Input.ObserverFailed("Role", text)),

@@ -81,6 +81,7 @@ internal static class Program
 
         // A different schema raises no alarm, so only the protocol's state shows it.
         app.MapGet("/digests", (IRaftNode node) => string.Join(' ', node.GetState().StateCheck.Digests.Values
-            .Select(digest => $"{digest.Index}:{digest.Schema:x}:{digest.Value:x}")));
+            .Select(digest => $"{digest.LastApplied.Index}"
+                + string.Concat(digest.StateMachines.Map(one => $":{one.Contract:x}:{one.Schema:x}:{one.Value:x}:{one.Data:x}")))));
     }
 }

@@ -8,7 +8,7 @@ namespace RxRaft.Protocol;
 internal static class ReplayDigests
 {
     /// <summary>Stores a digest, unless a snapshot has ended the need to replay its entry.</summary>
-    public static Transition OnComputed(NodeState state, ReplayDigest digest) =>
+    public static Transition OnComputed(NodeState state, StateDigest digest) =>
         digest.LastApplied.Index > state.Snapshot.LastIncluded.Index
             ? state.WithStored(state.Identity.Stored with { ReplayDigest = digest }).ToTransition()
             : state.ToTransition();

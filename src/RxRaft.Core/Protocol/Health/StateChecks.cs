@@ -49,13 +49,14 @@ internal static class StateChecks
     public static Transition OnDigest(NodeState state, NodeId from, StateDigest digest)
     {
         var (check, members) = (state.StateCheck, state.Configuration.MemberSet);
-        if (check.Digests.Find(from).Exists(known => known.Index > digest.Index)) return state.ToTransition();
+        if (check.Digests.Find(from).Exists(known => known.LastApplied.Index > digest.LastApplied.Index)) return state.ToTransition();
 
         var digests = check.Digests.AddOrUpdate(from, digest).Filter((node, _) => members.Contains(node));
         var different = members.Filter(member =>
             (digests.Find(state.Self).Case, digests.Find(member).Case) is (StateDigest own, StateDigest other)
-            && own.Index == other.Index && own.Schema == other.Schema
-                ? own.Value != other.Value
+            && own.LastApplied == other.LastApplied
+                ? own.StateMachines.Exists(machine =>
+                    other.Find(machine.StateMachine)?.CompareWith(machine) is DigestComparison.OtherObjects or DigestComparison.OtherData)
                 : check.Different.Contains(member));
 
         var updated = state with { StateCheck = check with { Digests = digests, Different = different } };

@@ -18,7 +18,7 @@ internal sealed class AlarmCheck
 
     private static bool IsUnexpected(Alarm alarm, NodeState node, SwarmPlan plan) => alarm.Kind.Name switch
     {
-        nameof(AlarmKind.StateDiverged) or nameof(AlarmKind.ReplayDiffers) => true,
+        nameof(AlarmKind.StateDiverged) => true,
         nameof(AlarmKind.UpgradeFailed) => plan.SerializerLossProbability == 0,
 
         // An operator may add a node with the old program after the level has risen.

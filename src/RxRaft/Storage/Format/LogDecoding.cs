@@ -23,7 +23,7 @@ internal static class LogDecoding
     private static NodeMetadata ReadNodeMetadata(this StorageByteReader bytes) =>
         bytes.ReadMessage(Proto.NodeMetadata.Parser, MetadataEncoding.FromProto);
 
-    private static T ReadMessage<TMessage, T>(this StorageByteReader bytes, MessageParser<TMessage> parser, Func<TMessage, T> convert)
+    public static T ReadMessage<TMessage, T>(this StorageByteReader bytes, MessageParser<TMessage> parser, Func<TMessage, T> convert)
         where TMessage : IMessage<TMessage>
     {
         try

@@ -137,7 +137,7 @@ internal static class LogEncoding
         return buffer;
     }
 
-    private static StorageByteWriter WriteMessage(this StorageByteWriter buffer, IMessage message)
+    public static StorageByteWriter WriteMessage(this StorageByteWriter buffer, IMessage message)
     {
         var length = message.CalculateSize();
         var bytes = length <= MaxStackBytes ? stackalloc byte[length] : new byte[length];

@@ -4,7 +4,7 @@ namespace RxRaft.Tests;
 
 public sealed class ReplayDigestsTests
 {
-    private static readonly ReplayDigest Digest = new(At(1, 4), []);
+    private static readonly StateDigest Digest = new(At(1, 4), []);
     private static readonly Input TakeSnapshot = new Input.TakeSnapshot(Samples.Request(7));
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class ReplayDigestsTests
     public void Digest_of_an_entry_that_the_log_has_lost_delays_no_snapshot() =>
         Assert.Single(CreateReplayingFollower(new(At(1, 9), [])).Process(TakeSnapshot).Effects.OfType<Effect.TakeSnapshot>());
 
-    private static NodeState CreateReplayingFollower(ReplayDigest digest)
+    private static NodeState CreateReplayingFollower(StateDigest digest)
     {
         var follower = CreateFollower(commit: 2);
         return follower.WithStored(follower.Identity.Stored with { ReplayDigest = digest });

@@ -134,7 +134,8 @@ public sealed class DamagedSnapshotTests : IDisposable
     private void Diverge(NodeId different)
     {
         foreach (var node in new[] { leader, follower, other })
-            cluster[node].Runtime.Report(new Input.DigestComputed(new(new LogIndex(1_000), Schema: 1, Value: node == different ? 1u : 2u)));
+            cluster[node].Runtime.Report(new Input.DigestComputed(
+                new(new(new(1), new(1_000)), Seq1(new StateMachineDigest("", 0, Schema: 1, Value: node == different ? 1u : 2u, Data: 0)))));
         RunForASecond();
     }
 

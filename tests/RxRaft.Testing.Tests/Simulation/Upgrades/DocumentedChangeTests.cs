@@ -92,7 +92,6 @@ public sealed class DocumentedChangeTests
             cluster.Events.OfType<SimulationEvent.Stepped>().SelectMany(step => step.Transition.Reasons).OfType<Reason.AlarmRaised>()
                 .Where(raised => raised.Alarm.Kind != AlarmKind.IdentityRejected)      // of a member that was removed
                 .Where(raised => raised.Alarm.Kind != AlarmKind.StateDiverged || !MayDiffer)
-                .Where(raised => raised.Alarm.Kind != AlarmKind.ReplayDiffers || !(change.DropsMember && hasRunLastRelease))
                 .Subscribe(raised => alarms.Add(raised.Alarm.Message));
             foreach (var node in Voters) Start(node, change.Releases[0]);
         }

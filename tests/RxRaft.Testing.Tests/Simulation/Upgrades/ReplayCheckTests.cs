@@ -35,14 +35,12 @@ public sealed class ReplayCheckTests : IDisposable
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public void Difference_without_proof_raises_an_alarm_for_an_hour_and_the_node_serves()
+    public void Other_objects_with_the_same_data_stop_no_node()
     {
         test.Deploy(new Wallet { Compare = state => state with { ByAccount = state.ByAccount.Remove("Acme") } });
         test.Pay(-5);
 
-        Assert.Equal((90, AlarmKind.ReplayDiffers), (test.ReadBalance(), Assert.Single(test.Main.Status.Alarms).Kind));
-        test.Cluster.RunFor(TimeSpan.FromHours(1));
+        Assert.Equal(90, test.ReadBalance());
         Assert.Empty(test.Main.Status.Alarms);
     }
 

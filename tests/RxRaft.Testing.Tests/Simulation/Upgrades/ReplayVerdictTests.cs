@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Linq;
 using System.Text.Json.Serialization;
 using Google.Protobuf;
-using static RxRaft.ReplayVerdict;
+using static RxRaft.Protocol.DigestComparison;
 using static RxRaft.Tests.DocumentedChanges;
 
 namespace RxRaft.Tests;
@@ -13,16 +13,16 @@ public sealed class ReplayVerdictTests
     [Fact]
     public void Other_data_in_the_same_types_is_proof()
     {
-        Assert.Equal(Different, Compare(new Total(95), new Total(105)));
-        Assert.Equal(Different, Compare(new InTransit(1, 2), new InTransit(2, 1)));
-        Assert.Equal(Different, Compare(new InTransit(0, 2), new InTransit(null, 2)));
-        Assert.Equal(Different, Compare<TwoKinds[], TwoKinds[]>([new TwoKinds.Add()], [new TwoKinds.Bonus(0)]));
-        Assert.Equal(Different, CompareMessages(new Releases.Total { Count = 95 }, new Releases.Total { Count = 105 }));
+        Assert.Equal(OtherData, Compare(new Total(95), new Total(105)));
+        Assert.Equal(OtherData, Compare(new InTransit(1, 2), new InTransit(2, 1)));
+        Assert.Equal(OtherData, Compare(new InTransit(0, 2), new InTransit(null, 2)));
+        Assert.Equal(OtherData, Compare<TwoKinds[], TwoKinds[]>([new TwoKinds.Add()], [new TwoKinds.Bonus(0)]));
+        Assert.Equal(OtherData, CompareMessages(new Releases.Total { Count = 95 }, new Releases.Total { Count = 105 }));
     }
 
     [Fact]
-    public void Other_order_of_a_list_is_a_suspicion() =>
-        Assert.Equal(Suspect, Compare(ImmutableList.Create(1, 2), ImmutableList.Create(2, 1)));
+    public void Other_order_of_a_list_is_noticed() =>
+        Assert.Equal(OtherObjects, Compare(ImmutableList.Create(1, 2), ImmutableList.Create(2, 1)));
 
     [Fact]
     public void Renamed_type_is_compared() => AssertCompared(new Total(95), same: new Sum(95), other: new Sum(105));
@@ -67,22 +67,22 @@ public sealed class ReplayVerdictTests
         var old = new Releases.Accounts { Balances = { ["a"] = 1, ["b"] = 2 } };
 
         Assert.Equal(Same, CompareMessages(old, new Releases.Limited { Balances = { ["b"] = 2, ["a"] = 1 } }));
-        Assert.Equal(Suspect, CompareMessages(old, new Releases.Limited { Balances = { ["b"] = 3, ["a"] = 1 } }));
+        Assert.Equal(OtherData, CompareMessages(old, new Releases.Limited { Balances = { ["b"] = 3, ["a"] = 1 } }));
     }
 
     private static void AssertCompared<TOld, T>(TOld old, T same, T other) =>
-        Assert.Equal((Same, Suspect), (Compare(old, same), Compare(old, other)));
+        Assert.Equal((Same, OtherData), (Compare(old, same), Compare(old, other)));
 
-    private static ReplayVerdict Compare<TOld, T>(TOld old, T current) => Compare(
+    private static DigestComparison Compare<TOld, T>(TOld old, T current) => Compare(
         new Constant<TOld>(old, SystemTextJsonSerializer<TOld>.ForState()),
         new Constant<T>(current, SystemTextJsonSerializer<T>.ForState()));
 
-    private static ReplayVerdict CompareMessages<TOld, T>(TOld old, T current)
+    private static DigestComparison CompareMessages<TOld, T>(TOld old, T current)
         where TOld : IMessage<TOld>, new() where T : IMessage<T>, new() =>
         Compare(new Constant<TOld>(old, new ProtobufSerializer<TOld>()), new Constant<T>(current, new ProtobufSerializer<T>()));
 
-    private static ReplayVerdict Compare<TOld, T>(Constant<TOld> old, Constant<T> current) =>
-        current.Copy().CompareReplay(Seq1((StateMachineDigest)old.Copy().ComputeReplayDigest()));
+    private static DigestComparison Compare<TOld, T>(Constant<TOld> old, Constant<T> current) =>
+        ((StateMachineDigest)current.Copy().ComputeDigest()).CompareWith((StateMachineDigest)old.Copy().ComputeDigest());
 
     [JsonDerivedType(typeof(Done<Noted>), "done")]
     private abstract record Outcome;

@@ -12,6 +12,9 @@ internal static class GeneratedMessages
     public static readonly Gen<Term> Term = Number.Select(value => new Term(value));
     private static readonly Gen<Round> Round = Number.Select(value => new Round(value));
     public static readonly Gen<LogIndex> Index = Number.Select(value => new LogIndex(value));
+
+    public static readonly Gen<StateDigest> Digest = Gen.Select(Index, Gen.ULong.Array[5], (index, numbers) =>
+        new StateDigest(new(new(numbers[0]), index), Seq1(new StateMachineDigest("locks", numbers[1], numbers[2], numbers[3], numbers[4]))));
     public static readonly Gen<LogPosition> Position = Gen.Select(Term, Index, (term, index) => new LogPosition(term, index));
     public static readonly Gen<RequestId> Request =
         Gen.Select(Number, Number, (session, sequence) => new RequestId(new(session), sequence));
@@ -160,8 +163,7 @@ internal static class GeneratedMessages
             (RaftMessage)new InstallSnapshotReply(term, round, lastIncluded, receivedBytes, isInstalled)),
         Gen.Select(Term, Round, Leases, (term, round, leases) =>
             (RaftMessage)new TimeoutNow(term, round) { Leases = leases, IsAutomatic = round.Value % 2 == 1 }),
-        Gen.Select(Term, Index, Number, Number, (term, index, schema, value) =>
-            (RaftMessage)new ReportDigest(term, new(index, schema, value))),
+        Gen.Select(Term, Digest, (term, digest) => (RaftMessage)new ReportDigest(term, digest)),
         Gen.Select(Term, Gen.Long[0, long.MaxValue], (term, ticks) => (RaftMessage)new ReadClock(term, new(new(ticks)))),
         Gen.Select(Term, Gen.Long[0, Payload.Command.MaxWallClock], (term, number) =>
             (RaftMessage)new ReadClockReply(term, new(new(number / 2)), number) { IsOutvoted = number % 2 == 1 }),

@@ -25,7 +25,9 @@ internal static class MessageFingerprint
             RaftMessage.ReadClockReply m => fingerprint.AddWord(34UL).AddWord(m.SentAt.SinceStart.Ticks).AddWord(m.WallClock)
                 .AddWord(m.IsOutvoted ? 1UL : 0UL),
             RaftMessage.ReportDigest(_, var digest) =>
-                fingerprint.AddWord(29UL).AddWord(digest.Index.Value).AddWord(digest.Schema).AddWord(digest.Value),
+                digest.StateMachines.Fold(
+                    fingerprint.AddWord(29UL).AddWord(digest.LastApplied.Index.Value),
+                    (sum, machine) => sum.AddWord(machine.Contract).AddWord(machine.Schema).AddWord(machine.Value).AddWord(machine.Data)),
             RaftMessage.ReadIndex m => fingerprint.AddWord(10UL).AddWord(m.Round.Value),
             RaftMessage.ReadIndexReply m => fingerprint.AddWord(11UL).AddWord(m.Round.Value)
                 .AddWord(m.Index.Match(index => index.Value + 1, () => 0UL)),

@@ -1,0 +1,65 @@
+namespace RxRaft.Protocol;
+
+/// <summary>What a node has computed from its log. Other nodes, and a replay after a restart, must arrive at the same states.</summary>
+/// <param name="LastApplied">The entry after which the states were read.</param>
+/// <param name="StateMachines">At most one digest for each active state machine.</param>
+[Experimental("RXRAFT001")]
+public sealed record StateDigest(LogPosition LastApplied, Seq<StateMachineDigest> StateMachines)
+{
+    /// <summary>Whether all members are equal. The generated method would start LanguageExt's scan of all types.</summary>
+    public bool Equals(StateDigest? other) =>
+        other is not null && LastApplied == other.LastApplied && StateMachines.HasSameItems(other.StateMachines);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => LastApplied.GetHashCode();
+
+    /// <summary>Returns the digests of the objects, and the index.</summary>
+    public override string ToString() =>
+        $"{string.Join('+', StateMachines.Map(digest => TextFormat.Invariant($"{digest.Value:x16}")))} at {LastApplied.Index}";
+
+    /// <summary>Returns the digest of a state machine; null if there is none.</summary>
+    internal StateMachineDigest? Find(string stateMachine) =>
+        StateMachines.Find(digest => digest.StateMachine == stateMachine).Case as StateMachineDigest;
+}
+
+/// <summary>The digests of one state.</summary>
+/// <param name="StateMachine">The name of the state machine.</param>
+/// <param name="Contract">Of the stored names and types of the state. Digests of different contracts cannot be compared.</param>
+/// <param name="Schema">Of the C# declarations of its types.</param>
+/// <param name="Value">Of its objects. Comparable only between programs with the same <paramref name="Schema"/>.</param>
+/// <param name="Data">Of what its serializer writes.</param>
+[Experimental("RXRAFT001")]
+public sealed record StateMachineDigest(string StateMachine, ulong Contract, ulong Schema, ulong Value, ulong Data)
+{
+    internal DigestComparison CompareWith(StateMachineDigest other) =>
+        CompareWith(other.Contract, other.Schema, () => other.Value, () => other.Data);
+
+    /// <summary>Compares with another state of the same state machine.</summary>
+    /// <remarks>Each function reads a whole state, so usually only one of them is called.</remarks>
+    internal DigestComparison CompareWith(ulong contract, ulong schema, Func<ulong> getValue, Func<ulong> getData)
+    {
+        if (contract != Contract) return DigestComparison.NotComparable;
+
+        // Equal objects can be written differently, as by a newer serializer.
+        var hasSameTypes = schema == Schema;
+        if (hasSameTypes && getValue() == Value) return DigestComparison.Same;
+        if (getData() != Data) return DigestComparison.OtherData;
+
+        return hasSameTypes ? DigestComparison.OtherObjects : DigestComparison.Same;
+    }
+}
+
+/// <summary>What the digests of two states show.</summary>
+internal enum DigestComparison
+{
+    /// <summary>Nothing, because a change of the contract was accepted on purpose.</summary>
+    NotComparable,
+
+    Same,
+
+    /// <summary>The objects differ, but their stored data does not. A correct release can be the cause, so no node stops.</summary>
+    OtherObjects,
+
+    /// <summary>The stored data differs, which proves that one of the states is wrong.</summary>
+    OtherData,
+}
