@@ -128,7 +128,7 @@ public static class Raft
         Input.ChangeMembership(var request, var change) => Membership.OnChangeMembership(state, request, change),
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
         Input.LeaderWorkChanged(var drainTimeout) => LeaderDrain.OnLeaderWorkChanged(state, drainTimeout),
-        Input.DigestComputed(var digest) => StateChecks.OnDigestComputed(state, digest),
+        Input.DigestComputed computed => StateChecks.OnDigestComputed(state, computed),
         Input.ReplayDigestComputed(var digest) => ReplayDigests.OnComputed(state, digest),
         Input.StateMachineMeasured(var status) => LeaderFitness.NoteStall(state, StateMachineStalls.OnMeasured(state, status)),
         Input.StorageMeasured(var status) => SlowStorage.OnMeasured(state, status),

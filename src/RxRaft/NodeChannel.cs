@@ -52,7 +52,7 @@ internal sealed class NodeChannel<TState> : IStateChannel<TState>
 
     public void ReportFailure(string stream, Exception failure) => runtime.Observers.ReportFailure(stream, failure);
 
-    private RequestOutcome<(LogIndex Index, TState State)> TryReadStale() => node.LatestState is { Index.Value: > 0 } latest
+    private RequestOutcome<(LogIndex Index, TState State)> TryReadStale() => node.TrustedState is { } latest
         ? new RequestOutcome<(LogIndex, TState)>.Applied(latest)
         : new RequestOutcome<(LogIndex, TState)>.Unknown();
 }

@@ -55,7 +55,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         keyLimit = new(() => Runtime.View.Now);
         Shortages = new(Runtime.View, isMeasuring: () => Applier!.Meter is { IsOutrun: true }, key => Applier!.FindOutcome(key));
         Queries = new(Id, definition);
-        Feed = new(definition, Runtime.View, Runtime.Clients.Internal, Runtime.Threads.Timers, Runtime.Threads.Observers);
+        Feed = new(definition, Runtime.View, Runtime.Clients.Internal, Runtime.Threads.Timers, Runtime.Threads.Observers, progress);
         Runtime.Observers.EndWithNode(Feed.OnStopped);
         LiveQueries = StartLiveQueries();
         Client = new(new NodeChannel<TState>(this, CreateChannel(Runtime.Clients)));
@@ -90,6 +90,10 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
             return (entry.Index, state);
         }
     }
+
+    /// <summary>The same if clients may get it; null before the first entry, and while it is unchecked or known to be wrong.</summary>
+    public (LogIndex Index, TState State)? TrustedState =>
+        LatestState is { Index.Value: > 0 } latest && !progress.IsStateUntrusted ? latest : null;
 
     /// <summary>The latest state at once, and later ones, whether or not the node is current. For the outbox.</summary>
     public IObservable<(LogIndex Index, TState State)> LocalStates => Runtime.Observers.Guard(Feed.States);

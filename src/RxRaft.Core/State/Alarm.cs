@@ -50,19 +50,23 @@ public sealed record AlarmKind(string Name)
 
     /// <summary>This node and the named ones have different states after the same commands, so they answer reads differently.</summary>
     /// <remarks>
-    /// Correct the cause, and find the right state by reading it, because the majority can be wrong. Make a node with that state the
-    /// leader, and run <c>rxraft snapshot</c> with its <c>--url</c>. Then replace the others like lost disks, one at a time. The alarm
-    /// ends at the first check at which the nodes agree.
+    /// The causes are a rule that has changed without a feature level, another version of the .NET runtime, an <c>Apply</c> that is not
+    /// deterministic, and a serializer that loses data. A node whose stored data differs from that of a majority of the voters also stops
+    /// applying: follow its alarm <c>ApplyStopped</c>. Otherwise correct the cause, and find the right state by reading it. Make a node
+    /// with that state the leader, and run <c>rxraft snapshot</c> with its <c>--url</c>. Then replace the others like lost disks, one at
+    /// a time. The alarm ends at the first check at which the nodes agree.
     /// </remarks>
     public static readonly AlarmKind StateDiverged = new(nameof(StateDiverged));
 
     /// <summary>
     /// The program is too old for the named entry or snapshot, cannot read it, has run out of memory, or has failed a check of its
-    /// determinism. Or its replay of the log has arrived at another state than before the restart. The node still votes and replicates,
-    /// but it rejects requests, and its log grows.
+    /// determinism. Or its data differs from that before its restart, or from that of a majority of the voters. The node still votes and
+    /// replicates, but it rejects requests, and its log grows.
     /// </summary>
     /// <remarks>
-    /// Restart the node with more memory, or with a program that is corrected as the message says. If the node also has the alarm
+    /// Restart the node with more memory, or with a program that is corrected as the message says. If its data differs, restart it with
+    /// the release and the .NET runtime that it ran before. If it stops again, start it once with <c>CheckReplay=false</c>. If it then
+    /// still differs from the majority, its snapshot is wrong: replace it like a node with a lost disk. If the node also has the alarm
     /// <c>SnapshotDamaged</c>, both end with the repair.
     /// </remarks>
     public static readonly AlarmKind ApplyStopped = new(nameof(ApplyStopped));

@@ -12,4 +12,16 @@ public sealed record StateCheckState(
 {
     /// <summary>The state before the first check.</summary>
     public static readonly StateCheckState Initial = new(MonotonicTime.Zero, LogPosition.Zero, [], []);
+
+    /// <summary>When the node last learned that a member has started, joined or installed a snapshot.</summary>
+    public Option<MonotonicTime> LastMemberStart { get; init; }
+
+    /// <summary>How long the node's latest digest took.</summary>
+    public TimeSpan DigestDuration { get; init; }
+
+    /// <summary>Whether the node's state is proved to differ from that of a majority of the voters.</summary>
+    public bool IsOutvoted { get; init; }
+
+    /// <summary>The index of the last snapshot from a leader. It has replaced the node's earlier states.</summary>
+    public LogIndex InstalledIndex { get; init; }
 }

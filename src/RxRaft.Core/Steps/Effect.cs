@@ -152,6 +152,10 @@ public abstract record Effect
     /// <remarks>§5.1. <see cref="Raft.Step"/> derives this effect.</remarks>
     public sealed record RestoreSnapshot(Snapshot Snapshot) : Effect;
 
+    /// <summary>Stops the state machine, because its state is wrong. Completes with <see cref="Input.ApplyStopped"/>.</summary>
+    /// <param name="Problem">What is wrong and what to do, in English.</param>
+    public sealed record StopApplying(string Problem) : Effect;
+
     /// <summary>Completes a client request. Ignored if the request was not made at this node.</summary>
     /// <param name="Request">The request.</param>
     /// <param name="Outcome">Its outcome.</param>

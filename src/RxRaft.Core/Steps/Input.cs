@@ -179,7 +179,11 @@ public abstract record Input
 
     /// <summary>The state machine has computed the digest of its state at a <see cref="Payload.CheckState"/> entry.</summary>
     /// <param name="Digest">The digest. A state machine that has applied several such entries may skip all but the last.</param>
-    public sealed record DigestComputed(StateDigest Digest) : Input;
+    public sealed record DigestComputed(StateDigest Digest) : Input
+    {
+        /// <summary>How long that took.</summary>
+        public TimeSpan Duration { get; init; }
+    }
 
     /// <summary>The state machine has computed a digest that the node must store for its next start.</summary>
     /// <param name="Digest">It replaces the stored one.</param>

@@ -115,7 +115,7 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
     // Snapshot data is written before the Persist that installs the snapshot.
     private static EffectStage GetStage(Effect effect) =>
         effect.CanPrecedePersist || effect is Effect.WriteSnapshotChunk ? EffectStage.BeforePersist
-        : effect is Effect.ServeReads or Effect.TakeSnapshot ? EffectStage.AfterApply
+        : effect is Effect.ServeReads or Effect.TakeSnapshot or Effect.StopApplying ? EffectStage.AfterApply
         : EffectStage.AfterPersist;
 
     /// <remarks>A step calls this dozens of times. With a copy at each call, the rules take much longer to compile.</remarks>

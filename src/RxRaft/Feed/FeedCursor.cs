@@ -57,7 +57,7 @@ internal sealed class FeedCursor<TState> : IDisposable
 
         (seenVersion, seenIndexVersion, waitsForIndex) = (feed.Signal.Version, index?.Version ?? 0, false);
         var end = feed.End;
-        var page = feed.History is not { Value: > 0 } history ? null
+        var page = feed.IsUntrusted || feed.History is not { Value: > 0 } history ? null
             : Position is { } position ? ReadAfter(position, history)
             : ReadStart(history);
         if (page is null) End = end;

@@ -9,6 +9,7 @@ namespace RxRaft;
 internal sealed class NodeFeed<TState>
 {
     private readonly LocalNodeView node;
+    private readonly StateMachineProgress progress;
     private readonly ResultSizes<RaftResult> resultSizes;
     private readonly ISerializer<ICommand<TState>> serializer;
     private readonly RecentValues<ICommand<TState>> decoded;
@@ -16,9 +17,10 @@ internal sealed class NodeFeed<TState>
     private volatile StrongBox<Exception?>? end;
 
     public NodeFeed(
-        IStateMachine<TState> stateMachine, LocalNodeView node, ClientRequests requests, IScheduler timers, ObserverScheduler observers)
+        IStateMachine<TState> stateMachine, LocalNodeView node, ClientRequests requests, IScheduler timers, ObserverScheduler observers,
+        StateMachineProgress progress)
     {
-        this.node = node;
+        (this.node, this.progress) = (node, progress);
         resultSizes = new(node.State.Options.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
         serializer = stateMachine.CommandSerializer;
         decoded = new(node.State.Options.Limits.FeedLimit);
@@ -46,6 +48,9 @@ internal sealed class NodeFeed<TState>
 
     /// <summary>None until the node has joined. A restore puts the new identity into every configuration of the old log.</summary>
     public ClusterIdentity History => node.State.Configuration.Metadata.Identity;
+
+    /// <summary>Whether subscribers must wait. The next entry or confirmation wakes them.</summary>
+    public bool IsUntrusted => progress.IsStateUntrusted;
 
     /// <summary>Null while the node runs. Then it contains the reason of a halt, or null.</summary>
     public StrongBox<Exception?>? End => end;

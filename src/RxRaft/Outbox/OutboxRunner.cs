@@ -25,7 +25,9 @@ internal sealed class OutboxRunner<TState, TItem>(
     /// <summary>A stop waits this long for cancelled handlers. So does the next lease, which one that hangs must not block.</summary>
     private static readonly TimeSpan ReturnTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly OutboxDispatcher<TItem> dispatcher = new(node.Runtime, () => pending(node.LatestState.State), options, reports);
+    private readonly OutboxDispatcher<TItem> dispatcher =
+        new(node.Runtime, () => node.TrustedState is var (_, state) ? pending(state) : null, options, reports);
+
     private long failureCount;
 
     public async Task RunAsync(Term term, CancellationToken leaseLost)

@@ -41,7 +41,7 @@ internal sealed class StepReader(int maxItems)
                 ReadSingleRequest(step), TreeCodec.Read<MembershipChange>(step.Value ?? new())),
             Kind.TransferLeadership => new Input.TransferLeadership(ReadSingleRequest(step), new(step.NodeId)),
             Kind.LeaderWorkChanged => new Input.LeaderWorkChanged(TreeCodec.Read<TimeSpan>(step.Value ?? new())),
-            Kind.DigestComputed => new Input.DigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
+            Kind.DigestComputed => ReadDigest(step),
             Kind.ReplayDigestComputed => new Input.ReplayDigestComputed(TreeCodec.Read<StateDigest>(step.Value ?? new())),
             Kind.StateMachineMeasured => new Input.StateMachineMeasured(TreeCodec.Read<ApplyStatus>(step.Value ?? new())),
             Kind.StorageMeasured => new Input.StorageMeasured(TreeCodec.Read<StorageStatus>(step.Value ?? new())),
@@ -107,6 +107,12 @@ internal sealed class StepReader(int maxItems)
     {
         var (isStored, isAwaited) = TreeCodec.Read<(bool, bool)>(step.Value ?? new());
         return new(isStored, isAwaited);
+    }
+
+    private static Input.DigestComputed ReadDigest(Journals.Step step)
+    {
+        var (digest, duration) = TreeCodec.Read<(StateDigest, TimeSpan)>(step.Value ?? new());
+        return new(digest) { Duration = duration };
     }
 
     private static Input.UpgradeTried ReadUpgradeDryRun(Journals.Step step)

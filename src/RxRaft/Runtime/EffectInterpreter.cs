@@ -32,6 +32,7 @@ internal sealed class EffectInterpreter(
         Effect.TakeSnapshot(var last, var configuration) =>
             EnqueueStateMachineWork(new StateMachineWorkItem.TakeSnapshot(last, configuration)),
         Effect.RestoreSnapshot(var snapshot) => RestoreSnapshot(snapshot),
+        Effect.StopApplying(var problem) => EnqueueStateMachineWork(new StateMachineWorkItem.Stop(problem)),
         Effect.Answer(var request, var outcome) => AnswerRequest(request, outcome),
         _ => throw Unreachable.Case(effect),
     };

@@ -93,7 +93,7 @@ internal sealed class EffectRunner : IDisposable
 
     /// <summary>Whether the effect is for the state machine. These effects never overtake each other.</summary>
     private static bool IsForStateMachine(Effect effect) =>
-        effect.DependsOnlyOnCommit || effect is Effect.TakeSnapshot or Effect.RestoreSnapshot;
+        effect.DependsOnlyOnCommit || effect is Effect.TakeSnapshot or Effect.RestoreSnapshot or Effect.StopApplying;
 
     private void RunUnorderedEffect(Effect effect)
     {

@@ -111,8 +111,8 @@ internal sealed class QueryHandler<TState>(StateMachineNode<TState> node, Served
 
     private Reply ReadLatest(List<(string Name, Action<object?, IBufferWriter<byte>> Write)> queries, bool isView, ClientVersion client)
     {
-        var (index, state) = node.LatestState;
-        if (index == LogIndex.Zero) return new() { Retry = $"{node.Id} has applied nothing since its start" };
+        if (node.TrustedState is not var (index, state))
+            return new() { Retry = $"{node.Id} has applied nothing since its start, or its state has not passed a check" };
         if (machine.FindRejection(client) is { } rejected) return rejected.ToReply();
 
         var reply = new ResultsReply(machine.CreateValue(index, ByteString.Empty), isView);

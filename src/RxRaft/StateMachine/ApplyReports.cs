@@ -30,10 +30,11 @@ internal static class ApplyReports
     /// <remarks>The entry counts as not applied, so that the node gives up a snapshot that would end with it.</remarks>
     public static Input.ApplyStopped ForDifferentReplay(string name, LogIndex index) => new(
         index.Previous,
-        $"the log up to {index} now gives {StateMachineLevel.Describe(name)} another state than before the restart. "
-            + "Apply, InitialState or a serializer has changed without a feature level, or is not deterministic. "
-            + "Restart the node with the release that it ran before. If that release was the faulty one, replace the node instead. "
-            + $"To accept the other state instead, start it once with {nameof(ProtocolOptions.CheckReplay)}=false");
+        $"the log up to {index} now gives {StateMachineLevel.Describe(name)} another state than the one recorded before the restart. "
+            + "Apply, InitialState or a serializer has changed without a feature level, or is not deterministic, "
+            + "or the .NET runtime has changed. Restart the node with the release that it ran before, on the same runtime. "
+            + $"If this release is the right one, as after a rollback, start it once with {nameof(ProtocolOptions.CheckReplay)}=false. "
+            + "It then accepts the state, and stops again only if a majority of the voters has another one");
 
     private static string GetAdvice(Exception failure) =>
         failure is StorageCorruptionException ? "It waits for a snapshot from the leader"

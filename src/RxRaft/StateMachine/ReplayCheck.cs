@@ -12,7 +12,7 @@ namespace RxRaft;
 /// <param name="expected">The digest from the storage; null if there is none, and once the replay has passed it.</param>
 /// <param name="scheduler">Applies commands. It runs all members that do not say otherwise.</param>
 /// <param name="background">Computes the new digests while commands are being applied.</param>
-/// <param name="progress">Tells a monitor why the replay pauses.</param>
+/// <param name="progress">Tells other threads why the replay pauses, and whether they may use the states.</param>
 /// <param name="report">Passes new digests to the node.</param>
 internal sealed class ReplayCheck(
     Replica replica, StateDigest? expected, IScheduler scheduler, IScheduler background, StateMachineProgress progress,
@@ -39,10 +39,13 @@ internal sealed class ReplayCheck(
         if (count < entries.Count)
         {
             var first = Apply(entries.Slice(0, count));
+            if (replica.HasStopped) return first;
+
             var rest = Apply(entries.Slice(count, entries.Count - count));
             return (rest.Progress, first.FailedCommands.ConcatStrict(rest.FailedCommands), rest.StatesToCheck ?? first.StatesToCheck);
         }
 
+        progress.IsStateUntrusted = expected?.LastApplied.Index >= entries[0].Index;
         var result = replica.Apply(entries);
         if (replica.HasStopped) return result;
 
@@ -53,6 +56,7 @@ internal sealed class ReplayCheck(
             return (difference, result.FailedCommands, StatesToCheck: null);
         }
 
+        progress.IsStateUntrusted = expected is not null;
         if (expected is not null || hasNewCommands || !HasCommand(entries)) return result;
 
         hasNewCommands = true;

@@ -91,6 +91,9 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
     /// <summary>Applies nothing any more, because a state is known to be wrong.</summary>
     public void Stop(Input.ApplyStopped reason) => stopped = reason;
 
+    /// <inheritdoc cref="Stop(Input.ApplyStopped)"/>
+    public Input.ApplyStopped Stop(string problem) => stopped ??= new(lastIndex, problem);
+
     /// <inheritdoc cref="IEntryApplier.AddWakeUps"/>
     public IObservable<StateMachineWorkItem> AddWakeUps(IObservable<StateMachineWorkItem> work) =>
         all.Aggregate(work, (items, machine) => machine.AddWakeUps(items));

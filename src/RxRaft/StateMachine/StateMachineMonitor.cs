@@ -95,7 +95,7 @@ internal sealed class StateMachineMonitor(
     /// <remarks>Only work that all nodes do gets an index. For other work, the progress of a follower proves nothing.</remarks>
     private StrongBox<StalledWork?> DescribeWork(StateMachineActivity activity, LogIndex index) => progress.CurrentWork switch
     {
-        null => new(),
+        null or StateMachineWorkItem.Stop => new(),
         _ when activity == StateMachineActivity.Answering =>
             new(new(LogIndex.Zero, $"the synchronous continuation of the request at {index}")),
         _ when activity == StateMachineActivity.CheckingTimers => DescribeTimers(),

@@ -31,6 +31,13 @@ internal sealed class StateMachineProgress
         set => Volatile.Write(ref elapsedTicks, value.Ticks);
     }
 
+    /// <summary>Whether nothing may use the states: their replay has not been checked yet, or they are known to be wrong.</summary>
+    public bool IsStateUntrusted
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public void OnQueued(StateMachineWorkItem workItem)
     {
         pending.Enqueue(workItem);

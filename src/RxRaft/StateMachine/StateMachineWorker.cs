@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.IO;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
@@ -66,11 +67,13 @@ internal sealed class StateMachineWorker(
         .Finally(() => replica.End(reason: null));
 
     /// <summary>Computes the digest with which the nodes compare their states.</summary>
-    private static Input ComputeDigest(LogPosition position, IStateCopy[] states)
+    private Input ComputeDigest(LogPosition position, IStateCopy[] states)
     {
         try
         {
-            return new Input.DigestComputed(new(position, toSeq(states.Select(state => state.ComputeDigest()).Somes()).Strict()));
+            var clock = snapshotScheduler.StartStopwatch();
+            var digest = new StateDigest(position, toSeq(states.Select(state => state.ComputeDigest()).Somes()).Strict());
+            return new Input.DigestComputed(digest) { Duration = clock.Elapsed };
         }
         catch (Exception failure)
         {
@@ -104,8 +107,8 @@ internal sealed class StateMachineWorker(
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {
-        StateMachineWorkItem.Restore(var snapshot, var bytes) =>
-            (ReplayCheck?.Restore(snapshot, bytes) ?? replica.Restore(snapshot, bytes)).ToObservable(Scheduler.Immediate),
+        StateMachineWorkItem.Restore(var snapshot, var bytes) => Restore(snapshot, bytes),
+        StateMachineWorkItem.Stop(var problem) => Stop(problem),
         _ when replica.HasStopped => Drop(workItem),
         StateMachineWorkItem.Apply apply => Apply(apply),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
@@ -114,6 +117,19 @@ internal sealed class StateMachineWorker(
         _ => throw Unreachable.Case(workItem),
     };
 
+    private IObservable<Input> Restore(Snapshot snapshot, Stream bytes)
+    {
+        var results = ReplayCheck?.Restore(snapshot, bytes) ?? replica.Restore(snapshot, bytes);
+        if (!replica.HasStopped) progress.IsStateUntrusted = false;
+        return results.ToObservable(Scheduler.Immediate);
+    }
+
+    private IObservable<Input> Stop(string problem)
+    {
+        progress.IsStateUntrusted = true;
+        return Observable.Return<Input>(replica.Stop(problem));
+    }
+
     private IObservable<Input> Apply(StateMachineWorkItem.Apply workItem)
     {
         var (applied, failedCommands, statesToCheck) = ReplayCheck?.Apply(workItem.Entries) ?? replica.Apply(workItem.Entries);
@@ -121,7 +137,9 @@ internal sealed class StateMachineWorker(
 
         var results = Observable.Return<Input>(applied);
         if (!failedCommands.IsEmpty) results = failedCommands.ToObservable(Scheduler.Immediate).Concat(results);
-        if (statesToCheck is not [var first, ..]) return results;
+
+        // Nodes whose replay is wrong could otherwise outvote the one that has not been restarted yet.
+        if (statesToCheck is not [var first, ..] || progress.IsStateUntrusted) return results;
 
         var check = workItem.Entries[(int)(first.LastApplied.Value - workItem.Entries[0].Index.Value)].Position;
         digests.Enqueue(() => report(ComputeDigest(check, statesToCheck)), skipsPause: true);

@@ -13,7 +13,12 @@ internal static class SafetyProperties
 
         if (after.Role is Role.Candidate or Role.Leader) Assert.Equal(Some(after.Self), after.VotedFor);
         if (input is Input.Receive { Message: PreVote })
-            Assert.Equal(before with { Now = after.Now, Identity = after.Identity }, after);        // the sender may have restarted
+        {
+            // The sender may have restarted.
+            var check = before.StateCheck with { LastMemberStart = after.StateCheck.LastMemberStart };
+            Assert.Equal(before with { Now = after.Now, Identity = after.Identity, StateCheck = check }, after);
+        }
+
         if (after.CurrentTerm > before.CurrentTerm) Assert.True(ordered[0] is Effect.Persist);
         Assert.True(step.Effects.OfType<Effect.Persist>().Count() <= 1);
         Assert.All(step.Effects.OfType<Effect.Send>(), send => Assert.NotEqual(after.Self, send.To));

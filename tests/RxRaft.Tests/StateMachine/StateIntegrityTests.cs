@@ -108,7 +108,7 @@ public sealed class StateIntegrityTests
 
         Restart(cluster, 3);
 
-        Assert.Matches("another state than before the restart.*serializer", Assert.Single(cluster[3].Node.State.Alarms).Message);
+        Assert.Matches("another state than the one recorded before the restart.*serializer", Assert.Single(cluster[3].Node.State.Alarms).Message);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class StateIntegrityTests
         cluster.ConfigureNode = node => node with { Protocol = node.Protocol with { CheckReplay = false } };
 
         Restart(cluster, 3);
-        Assert.Contains("S3 differs from that of S1", Assert.Single(cluster[3].Node.State.Alarms).Message, StringComparison.Ordinal);
+        Assert.Contains(cluster[3].Node.State.Alarms, alarm => alarm.Message.Contains("S3 differs from that of S1", StringComparison.Ordinal));
         Assert.Equal(AlarmKind.StateDiverged, Assert.Single(cluster[1].Node.State.Alarms).Kind);
 
         cluster.Cluster.SetStateMachine(new(3), CreateBank());

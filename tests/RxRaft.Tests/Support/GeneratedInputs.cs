@@ -38,7 +38,7 @@ internal static class GeneratedInputs
         GeneratedMessages.Request.Select(request => (Input)new Input.TakeSnapshot(request)),
         GeneratedMessages.Request.Select(request => (Input)new Input.BeginShutdown(request)),
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),
-        GeneratedMessages.Digest.Select(digest => (Input)new Input.DigestComputed(digest)),
+        GeneratedMessages.Digest.Select(digest => (Input)new Input.DigestComputed(digest) { Duration = TimeSpan.FromSeconds(3) }),
         GeneratedMessages.Digest.Select(digest => (Input)new Input.ReplayDigestComputed(digest)),
         Gen.Select(Gen.Enum<StateMachineLoad>(), Gen.Bool, Gen.ULong, (load, isSaturated, index) =>
             (Input)new Input.StateMachineMeasured(new(load, isSaturated, isSaturated ? None : Some(new StalledWork(new(index), "work"))))),

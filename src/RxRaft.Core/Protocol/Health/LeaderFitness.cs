@@ -131,7 +131,7 @@ internal static class LeaderFitness
         return impairment switch
         {
             Impairment.None => false,
-            Impairment.ApplyStopped => isAhead,
+            Impairment.ApplyStopped => isAhead || state.StateCheck.IsOutvoted,
 
             // Such a leader can still complete a change of the members, whose outcome a transfer would leave unknown.
             Impairment.FullLog or Impairment.LowDiskSpace =>

@@ -7,9 +7,9 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class ReplayDigests
 {
-    /// <summary>Stores a digest, unless a snapshot has ended the need to replay its entry.</summary>
+    /// <summary>Stores a digest, unless a snapshot has ended the need to replay its entry, or the state is known to be wrong.</summary>
     public static Transition OnComputed(NodeState state, StateDigest digest) =>
-        digest.LastApplied.Index > state.Snapshot.LastIncluded.Index
+        digest.LastApplied.Index > state.Snapshot.LastIncluded.Index && !state.StateCheck.IsOutvoted
             ? state.WithStored(state.Identity.Stored with { ReplayDigest = digest }).ToTransition()
             : state.ToTransition();
 

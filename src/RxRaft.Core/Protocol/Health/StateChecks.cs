@@ -4,12 +4,27 @@ namespace RxRaft.Protocol;
 /// <remarks>
 /// §2.1. Raft guarantees equal logs, not equal states: a snapshot may have lost data, or a state machine may not be deterministic. So the
 /// leader appends a <see cref="Payload.CheckState"/> entry from time to time, and each member sends its digest at that entry to all
-/// others. A lost digest is not sent again, because the next check replaces it.
+/// others. A lost digest is not sent again, because the next check replaces it. A node whose data differs from that of a majority stops.
 /// </remarks>
 internal static class StateChecks
 {
     /// <summary>The node with the wrong state may have missed the check, or have lost its alarm by a restart. It must learn soon.</summary>
     private static readonly TimeSpan MaxIntervalAfterDifference = TimeSpan.FromSeconds(20);
+
+    private static readonly TimeSpan MinIntervalAfterStart = TimeSpan.FromSeconds(2);
+
+    /// <summary>The pause between two checks after a start is this many times as long as a digest, so a large state is spared.</summary>
+    private const int PauseFactor = 20;
+
+    /// <summary>Lets the next checks come early, because a member may now run another release, or have another state.</summary>
+    public static NodeState NoteMemberStart(NodeState state) =>
+        state with { StateCheck = state.StateCheck with { LastMemberStart = state.Now } };
+
+    /// <summary>Records that a snapshot from the leader has replaced the node's state.</summary>
+    public static Transition OnSnapshotInstalled(NodeState state) => (state with
+    {
+        StateCheck = state.StateCheck with { IsOutvoted = false, InstalledIndex = state.Snapshot.LastIncluded.Index },
+    }).ToTransition();
 
     /// <summary>Starts a check if the node is the leader and the interval has passed.</summary>
     /// <remarks>Also in an idle cluster, because a restart from a snapshot can change a state without any command.</remarks>
@@ -17,7 +32,7 @@ internal static class StateChecks
     {
         var interval = state.Options.StateCheckInterval;
         if (!state.StateCheck.Different.IsEmpty) interval = Durations.Min(interval, MaxIntervalAfterDifference);
-        var isDue = interval > TimeSpan.Zero && state.Now - state.StateCheck.LastCheckTime >= interval;
+        var isDue = interval > TimeSpan.Zero && (state.Now - state.StateCheck.LastCheckTime >= interval || IsDueAfterStart(state));
         return isDue ? StartCheck(state) : state.ToTransition();
     }
 
@@ -40,12 +55,17 @@ internal static class StateChecks
     }
 
     /// <summary>Sends the node's own digest to the other members, and compares it with those that have arrived.</summary>
-    public static Transition OnDigestComputed(NodeState state, StateDigest digest) =>
-        state.Configuration.MemberSet.Remove(state.Self).Fold(
-            OnDigest(state with { StateCheck = state.StateCheck with { LastCheckTime = state.Now } }, state.Self, digest),
-            (transition, member) => transition.Send(member, new RaftMessage.ReportDigest(state.CurrentTerm, digest)));
+    public static Transition OnDigestComputed(NodeState state, Input.DigestComputed computed)
+    {
+        if (state.StateCheck.IsOutvoted) return state.ToTransition();       // a wrong state must not help to outvote another node
 
-    /// <summary>Records the digest of a member, and raises or ends the alarm.</summary>
+        var check = state.StateCheck with { LastCheckTime = state.Now, DigestDuration = computed.Duration };
+        return state.Configuration.MemberSet.Remove(state.Self).Fold(
+            OnDigest(state with { StateCheck = check }, state.Self, computed.Digest),
+            (transition, member) => transition.Send(member, new RaftMessage.ReportDigest(state.CurrentTerm, computed.Digest)));
+    }
+
+    /// <summary>Records the digest of a member, raises or ends the alarm, and stops the node if a majority has other data.</summary>
     public static Transition OnDigest(NodeState state, NodeId from, StateDigest digest)
     {
         var (check, members) = (state.StateCheck, state.Configuration.MemberSet);
@@ -55,17 +75,71 @@ internal static class StateChecks
         var different = members.Filter(member =>
             (digests.Find(state.Self).Case, digests.Find(member).Case) is (StateDigest own, StateDigest other)
             && own.LastApplied == other.LastApplied
-                ? own.StateMachines.Exists(machine =>
-                    other.Find(machine.StateMachine)?.CompareWith(machine) is DigestComparison.OtherObjects or DigestComparison.OtherData)
+                ? Differs(own, other)
                 : check.Different.Contains(member));
 
         var updated = state with { StateCheck = check with { Digests = digests, Different = different } };
-        return different.IsEmpty
-            ? updated.ClearAlarm(AlarmKind.StateDiverged)
-            : updated.RaiseAlarm(
-                AlarmKind.StateDiverged,
-                $"The state of {state.Self} differs from that of {TextFormat.Nodes(different)} after the same commands: "
-                + "roll back a change of Apply that has no feature level, or make Apply deterministic and the state serializer complete; "
-                + "then replace the nodes with the wrong state");
+        if (different.IsEmpty) return updated.ClearAlarm(AlarmKind.StateDiverged);
+
+        var problem = $"The state of {state.Self} differs from that of {TextFormat.Nodes(different)} after the same commands: "
+            + "roll back a change of Apply that has no feature level, use one version of the .NET runtime, "
+            + "or make Apply deterministic and the state serializer complete; then replace the nodes that still have the wrong state";
+        return updated.RaiseAlarm(AlarmKind.StateDiverged, problem).Then(StopIfOutvoted);
     }
+
+    /// <summary>Whether an early check is due. They follow 2 s, 4 s, 8 s and so on after the latest start of a member.</summary>
+    /// <remarks>A member that is still catching up finds the latest of them in the log, and gets the digests of the others.</remarks>
+    private static bool IsDueAfterStart(NodeState state)
+    {
+        var check = state.StateCheck;
+        if (check.LastMemberStart.Case is not MonotonicTime start || state.Configuration.MemberSet.Count == 1) return false;
+
+        var isComputing = check.LastAppended.Term == state.CurrentTerm
+            && !check.Digests.Find(state.Self).Exists(own => own.LastApplied.Index >= check.LastAppended.Index);
+        var pause = Durations.Max(check.LastCheckTime - start, PauseFactor * check.DigestDuration);
+        return !isComputing && state.Now - start >= MinIntervalAfterStart && state.Now - check.LastCheckTime >= pause;
+    }
+
+    private static bool Differs(StateDigest own, StateDigest other) => own.StateMachines.Exists(machine =>
+        other.Find(machine.StateMachine)?.CompareWith(machine) is DigestComparison.OtherObjects or DigestComparison.OtherData);
+
+    /// <remarks>
+    /// The majority's digest replaces the node's own one for the next replay. So a restart with the wrong release stops again, and one
+    /// with the right release needs no further step.
+    /// </remarks>
+    private static Transition StopIfOutvoted(NodeState state)
+    {
+        var check = state.StateCheck;
+        if (check.IsOutvoted || check.Digests.Find(state.Self).Case is not StateDigest own) return state.ToTransition();
+        if (own.LastApplied.Index <= check.InstalledIndex) return state.ToTransition();
+
+        var agreed = own.StateMachines.Choose(machine => FindOtherMajority(state, own.LastApplied, machine)).Strict();
+        if (agreed.IsEmpty) return state.ToTransition();
+
+        var majority = own with { StateMachines = agreed };
+        var outvoted = (state with { StateCheck = check with { IsOutvoted = true } })
+            .WithStored(state.Identity.Stored with { ReplayDigest = majority });
+        return new(outvoted, Seq1<Effect>(new Effect.StopApplying(DescribeStop(state, majority))), []);
+    }
+
+    /// <summary>Returns the digest on which a majority of the voters agrees, if its data is proved to differ from the given one.</summary>
+    private static Option<StateMachineDigest> FindOtherMajority(NodeState state, LogPosition position, StateMachineDigest own)
+    {
+        return toSeq(state.Configuration.MemberSet).Choose(FindOtherData).Find(candidate => state.Configuration.GetQuorumValue(voter =>
+            FindOtherData(voter).Exists(digest => digest.CompareWith(candidate) == DigestComparison.Same)));
+
+        Option<StateMachineDigest> FindOtherData(NodeId member) =>
+            state.StateCheck.Digests.Find(member).Case is StateDigest digest && digest.LastApplied == position
+            && digest.Find(own.StateMachine) is { } other && other.CompareWith(own) == DigestComparison.OtherData
+                ? other
+                : None;
+    }
+
+    private static string DescribeStop(NodeState state, StateDigest majority) =>
+        $"at {majority.LastApplied.Index}, {StateMachineLevel.Describe(majority.StateMachines[0].StateMachine)} has other data than at "
+        + "a majority of the voters. Apply, InitialState or a serializer has changed without a feature level, or is not deterministic, "
+        + "or the .NET runtime has changed. "
+        + (state.Snapshot.LastIncluded.Index >= majority.LastApplied.Index
+            ? "The node's snapshot has that data, too: replace the node, with the release and the runtime of the majority"
+            : "Restart the node with the release and the runtime of the majority. If it stops again, its snapshot is wrong: replace it");
 }

@@ -42,6 +42,7 @@ internal static class Identification
             PromiseEnd = state.Now + promised,
         };
 
+        if (!state.HasNeverJoined && info.StartCount > 1) state = StateChecks.NoteMemberStart(state);
         return AgreedTimeouts.OnStart(state with { Identity = identity }).Then(Discovery.OnStart).Then(RestoredCluster.UpdateAlarm);
     }
 
@@ -136,6 +137,8 @@ internal static class Identification
     private static NodeState RememberPeer(NodeState state, NodeId peer, NodeInfo? known, NodeInfo info)
     {
         if (known is not null && known.Disk != info.Disk) state = Bootstrap.OnDiskOfPeerReplaced(state, known.Disk);
+        var hasRestarted = info.StartCount > 1 && info.StartId != known?.StartId;
+        if (hasRestarted && state.Configuration.MemberSet.Contains(peer)) state = StateChecks.NoteMemberStart(state);
 
         var (identity, members) = (state.Identity, state.Configuration.MemberSet);
         var peers = identity.Stored.Peers;

@@ -80,6 +80,7 @@ internal static class Replication
 
         // The voter has the right disk, and is about to store the first configuration.
         if (reply.Result is AppendResult.NeverJoined && state.Configuration.IsVoter(from)) return state.ToTransition();
+        if (reply.Result is AppendResult.NeverJoined) state = StateChecks.NoteMemberStart(state);
 
         var progress = ProgressTracker.ApplyReply(state, follower, reply);
         var updatedLeader = leader with { Followers = leader.Followers.SetItem(from, progress) };

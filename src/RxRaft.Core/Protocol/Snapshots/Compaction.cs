@@ -99,6 +99,7 @@ internal static class Compaction
     {
         var pauseEnd = SnapshotSchedule.GetPauseEnd(state, snapshot);
         var idle = state with { Compaction = state.Compaction with { SnapshotInProgress = None, Retry = None, PauseEnd = pauseEnd } };
+        if (state.StateCheck.IsOutvoted) return idle.ToTransition();        // only the log can still give the right state
         if (snapshot.LastIncluded.Index <= state.Snapshot.LastIncluded.Index)
             return idle.WithReason(
                 new Reason.SnapshotIgnored(state.Self, snapshot.LastIncluded, state.Snapshot.LastIncluded.Index));
@@ -149,10 +150,10 @@ internal static class Compaction
         return state.Log.ConfigurationAt(state.CommitIndex).IsEmpty ? state.ToTransition() : StartSnapshot(state);
     }
 
-    /// <summary>Starts a snapshot of all committed entries, unless a replay is still unchecked. No other one may be in progress.</summary>
+    /// <summary>Starts a snapshot of all committed entries, unless the state is unchecked or wrong. No other one may be running.</summary>
     public static Transition StartSnapshot(NodeState state)
     {
-        if (ReplayDigests.IsCheckPending(state)) return state.ToTransition();
+        if (ReplayDigests.IsCheckPending(state) || state.StateCheck.IsOutvoted) return state.ToTransition();
 
         // The state machine's queue already contains all entries up to the commit index. So the snapshot includes them.
         var lastIncluded = state.Log.PositionAt(state.CommitIndex);

@@ -99,6 +99,7 @@ internal static class SnapshotInstallation
             ? ProgressTracker.ReplicateAfter(state, answered with { MatchIndex = matchIndex }, matchIndex)
             : UpdateReceivedBytes(state, answered, reply.ReceivedBytes, isLatest);
         var updatedLeader = leader with { Followers = leader.Followers.SetItem(from, progress) };
+        if (reply.Installed) state = StateChecks.NoteMemberStart(state);
         var transition = LeaderLifecycle.ConfirmLeadership(state, CatchUp.RecordReply(state, updatedLeader, from, reply));
 
         if (progress is not FollowerProgress.Install next)
@@ -234,6 +235,7 @@ internal static class SnapshotInstallation
         .WithReason(new Reason.SnapshotInstalled(leader, snapshot.LastIncluded, snapshot.Size))
         .Then(AlarmExtensions.ClearAlarm, AlarmKind.IncomingSnapshotDropped)
         .Then(AlarmExtensions.ClearAlarm, AlarmKind.SnapshotFailed)         // this snapshot has replaced the log
+        .Then(StateChecks.OnSnapshotInstalled)
         .Then(AbandonForwardedProposals)
         .Then(LinearizableReads.OnCommitAdvanced);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
@@ -42,6 +43,21 @@ public sealed class ReplayCheckTests : IDisposable
 
         Assert.Equal(90, test.ReadBalance());
         Assert.Empty(test.Main.Status.Alarms);
+    }
+
+    [Fact]
+    public void Wrong_replay_reaches_neither_a_stale_read_nor_the_feed()
+    {
+        var client = test.Start(S3, Wallet.Changed).Node.GetClient<Balances>();
+        var items = new List<FeedItem<Balances>>();
+        using var subscription = client.ObserveFeed().Subscribe(items.Add);
+        test.Advance(6);
+
+        var read = client.ReadStaleStateAsync();
+        test.Advance(1);
+
+        Assert.Empty(items);
+        Assert.False(read.IsCompletedSuccessfully);
     }
 
     [Fact]
@@ -131,6 +147,33 @@ public sealed class ReplayCheckTests : IDisposable
             await RunOnDisk(directory, Wallet.Changed, async node =>
             {
                 await Assert.ThrowsAsync<RaftRequestException>(() => node.ReadAsync(state => state));
+                Assert.Contains(node.Status.Alarms, alarm => alarm.Message.Contains("another state", StringComparison.Ordinal));
+            });
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public async Task Restored_node_checks_its_replay_with_the_digest_of_the_backup()
+    {
+        var directory = Directory.CreateTempSubdirectory();
+        try
+        {
+            var (original, restored) = (directory.CreateSubdirectory("original"), directory.CreateSubdirectory("restored"));
+            var path = Path.Combine(directory.FullName, "backup");
+            await RunOnDisk(original, new Wallet(), node => node.ProposeAsync(new("Acme", -5)));
+            using (var backup = DataDirectory.CreateBackup(original.FullName))
+            await using (var file = File.Create(path))
+                await backup.WriteToAsync(file);
+
+            await DataDirectory.RestoreAsync(path, restored.FullName, S1, new());
+
+            await RunOnDisk(restored, Wallet.Changed, async node =>
+            {
+                for (var i = 0; i < 1000 && !node.Node.State.HasAlarm(AlarmKind.ApplyStopped); i++) await Task.Delay(10);
                 Assert.Contains(node.Status.Alarms, alarm => alarm.Message.Contains("another state", StringComparison.Ordinal));
             });
         }

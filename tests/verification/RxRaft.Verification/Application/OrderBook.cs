@@ -152,7 +152,7 @@ internal sealed class OrderBook(string name, bool usesWallClock, Release? releas
         if (fragile is { IsOutOfMemory: true }) throw new InsufficientMemoryException();
 
         var (next, result) = base.Apply(book, command, context);
-        return (command is BookCommand.Place ? next with { IsWrong = fragile is { Miscalculates: true } } : next, result);
+        return (next with { IsWrong = fragile is { Miscalculates: true } }, result);
     }
 
     private bool CanMigrate(Book book) => release == Release.CorrectedMigration ? book.IsCorrected : release != Release.ThrowingMigration;

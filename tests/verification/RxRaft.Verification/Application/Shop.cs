@@ -135,7 +135,7 @@ internal sealed class Shop
 
     /// <summary>Whether a lease may pass on later than a lifetime after the death of its holder, as the guides say.</summary>
     public bool MayDelayLeases() => Store.WasFaulty || FindRecent(TimeSpan.FromSeconds(15))
-        .Any(incident => LeaseDelays.Contains(incident.Fault) || incident.Fault.Name == FragileNode.MemoryShortage);
+        .Any(incident => LeaseDelays.Contains(incident.Fault) || FragileNode.IsStoppedBy(incident.Fault));
 
     /// <summary>Fails the run if no recent fault explains that a process has lost a lock or its work.</summary>
     public void OnLeaseLost(Job job, string resource)

@@ -20,7 +20,7 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
     /// <summary>The guides let a subscription fail if it loses data or session, its node stops applying, or upgrades are held.</summary>
     private bool MayFail => shop.DataLossCount > 0 || shop.HasSmallLimits
         || shop.Release is Release.FirstStateMachine or Release.MainBesideNamed
-        || shop.Swarm.Incidents.Any(one => one.Fault.Name == FragileNode.MemoryShortage || one.Fault == Faults.DamagedSnapshot);
+        || shop.Swarm.Incidents.Any(one => FragileNode.IsStoppedBy(one.Fault) || one.Fault == Faults.DamagedSnapshot);
 
     public static void AddTo(Shop shop, Acknowledgements counts, Func<SwarmProcess, bool> hasBook) =>
         new Subscriptions(shop, counts, hasBook).AddRules();
