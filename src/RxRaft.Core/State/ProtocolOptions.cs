@@ -42,7 +42,7 @@ public sealed record ProtocolOptions
     /// The time between two comparisons of the states of all members; the leader's setting counts. Each adds one entry to the log, and
     /// reads the whole state in the background. A difference raises an alarm, and shortens this time to 20 s while it lasts. A node whose
     /// stored data differs from that of a majority of the voters stops applying. When a member has restarted or joined, further comparisons
-    /// follow after 2 s, 4 s, 8 s and so on, but take at most 5 % of the time. 0 turns all of them off. Default: 5 minutes.
+    /// follow after 2 s, 4 s, 8 s and so on, or later for a large state. 0 turns all of them off. Default: 5 minutes.
     /// </summary>
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
 

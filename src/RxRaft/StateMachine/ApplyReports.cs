@@ -28,9 +28,10 @@ internal static class ApplyReports
         TextFormat.Invariant($"{dropped.Count} cannot be {(wereRead ? "read" : "kept")}. The first: {Describe(dropped.FirstFailure)}"));
 
     /// <remarks>The entry counts as not applied, so that the node gives up a snapshot that would end with it.</remarks>
-    public static Input.ApplyStopped ForDifferentReplay(string name, LogIndex index) => new(
+    public static Input.ApplyStopped ForDifferentReplay(string name, LogIndex index, string? earlyUse) => new(
         index.Previous,
         $"the log up to {index} now gives {StateMachineLevel.Describe(name)} another state than the one recorded before the restart. "
+            + (earlyUse is null ? "" : $"{earlyUse}. ")
             + "Apply, InitialState or a serializer has changed without a feature level, or is not deterministic, "
             + "or the .NET runtime has changed. Restart the node with the release that it ran before, on the same runtime. "
             + $"If this release is the right one, as after a rollback, start it once with {nameof(ProtocolOptions.CheckReplay)}=false. "

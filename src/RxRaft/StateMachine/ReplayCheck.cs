@@ -107,7 +107,7 @@ internal sealed class ReplayCheck(
 
         progress.OnStarted(StateMachineActivity.CheckingReplay, lastApplied.Index);
         return replica.Copy().FirstOrDefault(state => state.HasOtherDataThan(digest)) is { } wrong
-            ? ApplyReports.ForDifferentReplay(wrong.MachineName, lastApplied.Index)
+            ? ApplyReports.ForDifferentReplay(wrong.MachineName, lastApplied.Index, wrong.DescribeEarlyUse())
             : null;
     }
 

@@ -28,6 +28,9 @@ internal interface IStateCopy
     /// <summary>Compares the state with one that a node had at the same index, perhaps in another release. Does not throw.</summary>
     /// <returns>Whether their stored data is proved to differ.</returns>
     bool HasOtherDataThan(StateDigest earlier);
+
+    /// <summary>Returns a sentence with a remedy if the state uses something that is added above its level; otherwise null.</summary>
+    string? DescribeEarlyUse();
 }
 
 /// <summary>The replicated state of one state machine at one index, for work in the background.</summary>
@@ -48,7 +51,7 @@ internal sealed class StateCopy<TState>(
     /// <remarks>An initial state is one of its release's lowest level, also before the log has reached that level.</remarks>
     private bool IsComparable => state.FeatureLevel >= stateMachine.MinFeatureLevel;
 
-    private ulong Contract => 0;
+    private ulong Contract => stateMachine.Contract.GetStateHash(state.FeatureLevel);
 
     private ulong Schema => StableHash.Add(SchemaDigest.Compute(typeof(TState)), SchemaDigest.Compute(ComparedType));
 
@@ -77,8 +80,12 @@ internal sealed class StateCopy<TState>(
         }
     }
 
+    public string? DescribeEarlyUse() => InspectData().DescribeEarlyUse(state.FeatureLevel);
+
     private ulong ComputeValueDigest() => ValueDigest.Compute(stateMachine.GetComparedValue(state.State));
 
-    private ulong ComputeDataDigest() =>
-        StoredData.Inspect(stateMachine.StateSerializer, state.State, stateMachine.Contract.State, state.FeatureLevel).Digest;
+    private ulong ComputeDataDigest() => InspectData().Digest;
+
+    private StoredData InspectData() =>
+        StoredData.Inspect(stateMachine.StateSerializer, state.State, stateMachine.Contract.State, state.FeatureLevel);
 }

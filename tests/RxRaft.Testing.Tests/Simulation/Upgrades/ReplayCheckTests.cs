@@ -3,6 +3,7 @@ using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
 using static RxRaft.Tests.Deployments;
 
 namespace RxRaft.Tests;
@@ -58,6 +59,20 @@ public sealed class ReplayCheckTests : IDisposable
 
         Assert.Empty(items);
         Assert.False(read.IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public void Error_names_a_member_that_is_used_before_its_level()
+    {
+        using var old = new VirtualCluster(services => Register(services, setsNote: false));
+        old.Call(S1, (IRaftClient<Plan> client) => client.ProposeAsync(new Touch()));
+        old.Advance(2);
+
+        old.Deploy(services => Register(services, setsNote: true), S3);
+
+        Assert.Contains(old.Cluster[S3].Status.Alarms, alarm => alarm.Message.Contains("Note is added at", StringComparison.Ordinal));
+        static void Register(IServiceCollection services, bool setsNote) =>
+            services.AddRaft(raft => raft.Protocol = raft.Protocol with { HoldUpgrades = true }).AddStateMachine(new Plans(setsNote));
     }
 
     [Fact]
@@ -199,5 +214,21 @@ public sealed class ReplayCheckTests : IDisposable
         };
         await using var node = RaftNode.Start(options, release);
         await use(new(node));
+    }
+
+    internal sealed record Plan(int Limit, [FeatureLevel(Added = 2)] string? Note = null);
+
+    [RaftCommand("touch")]
+    internal sealed record Touch : ICommand<Plan, int>
+    {
+        public (Plan State, int Result) Apply(Plan state, ApplyContext context) => (state with { Limit = state.Limit + 1 }, 0);
+    }
+
+    private sealed class Plans(bool setsNote) : RaftStateMachine<Plan>
+    {
+        public override Plan InitialState => new(5);
+
+        public override (Plan State, TResult Result) Apply<TResult>(Plan state, ICommand<Plan, TResult> command, ApplyContext context) =>
+            base.Apply(setsNote ? state with { Note = "early" } : state, command, context);
     }
 }

@@ -22,7 +22,7 @@ public sealed class ReplayVerdictTests
 
     [Fact]
     public void Other_order_of_a_list_is_noticed() =>
-        Assert.Equal(OtherObjects, Compare(ImmutableList.Create(1, 2), ImmutableList.Create(2, 1)));
+        Assert.Equal(OtherData, Compare(ImmutableList.Create(1, 2), ImmutableList.Create(2, 1)));
 
     [Fact]
     public void Renamed_type_is_compared() => AssertCompared(new Total(95), same: new Sum(95), other: new Sum(105));
