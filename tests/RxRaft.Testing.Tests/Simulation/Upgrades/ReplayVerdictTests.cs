@@ -42,6 +42,15 @@ public sealed class ReplayVerdictTests
         AssertCompared(new Total(95), same: new Noted(95), other: new Noted(95, "default"));
 
     [Fact]
+    public void States_are_comparable_only_if_their_contracts_are_equal()
+    {
+        var old = DigestOf(new Total(95));
+
+        Assert.Equal((OtherData, NotComparable), (DigestOf(new Sum(105)).CompareWith(old), DigestOf(new Noted(105)).CompareWith(old)));
+        static StateMachineDigest DigestOf<T>(T state) => new Constant<T>(state, SystemTextJsonSerializer<T>.ForState()).Digest;
+    }
+
+    [Fact]
     public void Types_of_a_state_include_its_generic_cases() => Assert.Contains(typeof(Noted), SchemaDigest.FindTypes(typeof(Outcome)));
 
     [Fact]
@@ -81,8 +90,9 @@ public sealed class ReplayVerdictTests
         where TOld : IMessage<TOld>, new() where T : IMessage<T>, new() =>
         Compare(new Constant<TOld>(old, new ProtobufSerializer<TOld>()), new Constant<T>(current, new ProtobufSerializer<T>()));
 
+    /// <remarks>It ignores the contracts, as if each new member and case had a higher level.</remarks>
     private static DigestComparison Compare<TOld, T>(Constant<TOld> old, Constant<T> current) =>
-        ((StateMachineDigest)current.Copy().ComputeDigest()).CompareWith((StateMachineDigest)old.Copy().ComputeDigest());
+        (current.Digest with { Contract = 0 }).CompareWith(old.Digest with { Contract = 0 });
 
     [JsonDerivedType(typeof(Done<Noted>), "done")]
     private abstract record Outcome;
@@ -97,6 +107,7 @@ public sealed class ReplayVerdictTests
 
         public override (T State, int Result) Apply(T state, int command, ApplyContext context) => (state, 0);
 
-        public StateCopy<T> Copy() => new(this, ReplicatedState.CreateInitial(this), maxVerifiedBytes: null);
+        public StateMachineDigest Digest =>
+            (StateMachineDigest)new StateCopy<T>(this, ReplicatedState.CreateInitial(this), maxVerifiedBytes: null).ComputeDigest();
     }
 }
