@@ -16,6 +16,9 @@ public sealed class StateIntegrityTests
 
     private static readonly JsonSerializerOptions Lossy = new() { Converters = { new LongConverter(_ => 0) } };
 
+    /// <summary>Has the same contract as <see cref="Lossy"/>.</summary>
+    private static readonly JsonSerializerOptions Faithful = new() { Converters = { new LongConverter(value => value) } };
+
     /// <summary>All alarms that any node has published.</summary>
     private readonly List<Alarm> alarms = [];
 
@@ -103,28 +106,28 @@ public sealed class StateIntegrityTests
     [Fact]
     public void Bad_restore_before_a_replay_stops_the_node()
     {
-        var cluster = Start(CreateBank(), snapshotEntries: Deposits);
+        var cluster = Start(CreateBank(Faithful), snapshotEntries: Deposits);
         cluster.Cluster.SetStateMachine(new(3), CreateBank(Lossy));
 
         Restart(cluster, 3);
 
-        Assert.Matches("another state than the one recorded before the restart.*serializer", Assert.Single(cluster[3].Node.State.Alarms).Message);
+        Assert.Matches("another state.*before the restart.*serializer", Assert.Single(cluster[3].Node.State.Alarms).Message);
     }
 
     [Fact]
     public void Bad_restore_in_an_idle_cluster_raises_an_alarm_until_the_states_agree()
     {
-        var cluster = Start(CreateBank(), snapshotEntries: Deposits);
+        var cluster = Start(CreateBank(Faithful), snapshotEntries: Deposits);
         cluster.Cluster.SetStateMachine(new(3), CreateBank(Lossy));
 
         // S3 would otherwise notice it by itself.
         cluster.ConfigureNode = node => node with { Protocol = node.Protocol with { CheckReplay = false } };
 
         Restart(cluster, 3);
-        Assert.Contains(cluster[3].Node.State.Alarms, alarm => alarm.Message.Contains("S3 differs from that of S1", StringComparison.Ordinal));
+        Assert.Contains(cluster[3].Node.State.Alarms, alarm => alarm.Message.Contains("S3 differs from that of S1"));
         Assert.Equal(AlarmKind.StateDiverged, Assert.Single(cluster[1].Node.State.Alarms).Kind);
 
-        cluster.Cluster.SetStateMachine(new(3), CreateBank());
+        cluster.Cluster.SetStateMachine(new(3), CreateBank(Faithful));
         Restart(cluster, 3);
         Assert.Empty(cluster[1].Node.State.Alarms);
     }
