@@ -40,15 +40,15 @@ public sealed record ProtocolOptions
 
     /// <summary>
     /// The time between two comparisons of the states of all members; the leader's setting counts. Each adds one entry to the log, and
-    /// reads the whole state in the background. A difference raises an alarm, and shortens this time to 20 s while it lasts.
-    /// 0 turns it off. Default: 5 minutes.
+    /// reads the whole state in the background. A difference raises an alarm, and shortens this time to 20 s while it lasts. A node whose
+    /// stored data differs from that of a majority of the voters stops applying. When a member has restarted or joined, further comparisons
+    /// follow after 2 s, 4 s, 8 s and so on, or later for a large state. 0 turns all of them off. Default: 5 minutes.
     /// </summary>
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Whether the node stores a digest of its state, and compares it with the replay of its log after a restart. If the types are
-    /// unchanged, and both the objects and their serialized data differ, the node stops applying. Another difference can raise
-    /// <see cref="AlarmKind.ReplayDiffers"/>. That finds a rule that was changed without a feature level. A start with false deletes the
+    /// Whether the node stores a digest of its state, and compares it with the replay of its log after a restart. If the stored data
+    /// differs, the node stops applying. That finds a rule that was changed without a feature level. A start with false deletes the
     /// digest, and so accepts the other state. Default: true.
     /// </summary>
     public bool CheckReplay { get; init; } = true;

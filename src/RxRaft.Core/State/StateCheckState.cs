@@ -1,15 +1,5 @@
 namespace RxRaft.Protocol;
 
-/// <summary>The digest of a state machine's state at a <see cref="Payload.CheckState"/> entry.</summary>
-/// <param name="Index">The index of that entry.</param>
-/// <param name="Schema">
-/// A digest of the declarations of the state's types. Only digests of the same schema can be compared: during a rolling upgrade,
-/// nodes may store the same data in different members.
-/// </param>
-/// <param name="Value">A digest of the data.</param>
-[Experimental("RXRAFT001")]
-public readonly record struct StateDigest(LogIndex Index, ulong Schema, ulong Value);
-
 /// <summary>What a node knows from comparing its state with those of the other members. It is not persistent.</summary>
 /// <param name="LastCheckTime">When the node last started a check or computed a digest; before that, its start.</param>
 /// <param name="LastAppended">The last <see cref="Payload.CheckState"/> entry that the node appended as leader.</param>
@@ -22,4 +12,16 @@ public sealed record StateCheckState(
 {
     /// <summary>The state before the first check.</summary>
     public static readonly StateCheckState Initial = new(MonotonicTime.Zero, LogPosition.Zero, [], []);
+
+    /// <summary>When the node last learned that a member has started, joined or installed a snapshot.</summary>
+    public Option<MonotonicTime> LastMemberStart { get; init; }
+
+    /// <summary>How long the node's latest digest took.</summary>
+    public TimeSpan DigestDuration { get; init; }
+
+    /// <summary>Whether the node's state is proved to differ from that of a majority of the voters.</summary>
+    public bool IsOutvoted { get; init; }
+
+    /// <summary>The index of the last snapshot from a leader. It has replaced the node's earlier states.</summary>
+    public LogIndex InstalledIndex { get; init; }
 }

@@ -1,7 +1,9 @@
+using System.Collections.Generic;
 using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
 using static RxRaft.Tests.Deployments;
 
 namespace RxRaft.Tests;
@@ -35,15 +37,42 @@ public sealed class ReplayCheckTests : IDisposable
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public void Difference_without_proof_raises_an_alarm_for_an_hour_and_the_node_serves()
+    public void Other_objects_with_the_same_data_stop_no_node()
     {
         test.Deploy(new Wallet { Compare = state => state with { ByAccount = state.ByAccount.Remove("Acme") } });
         test.Pay(-5);
 
-        Assert.Equal((90, AlarmKind.ReplayDiffers), (test.ReadBalance(), Assert.Single(test.Main.Status.Alarms).Kind));
-        test.Cluster.RunFor(TimeSpan.FromHours(1));
+        Assert.Equal(90, test.ReadBalance());
         Assert.Empty(test.Main.Status.Alarms);
+    }
+
+    [Fact]
+    public void Wrong_replay_reaches_neither_a_stale_read_nor_the_feed()
+    {
+        var client = test.Start(S3, Wallet.Changed).Node.GetClient<Balances>();
+        var items = new List<FeedItem<Balances>>();
+        using var subscription = client.ObserveFeed().Subscribe(items.Add);
+        test.Advance(6);
+
+        var read = client.ReadStaleStateAsync();
+        test.Advance(1);
+
+        Assert.Empty(items);
+        Assert.False(read.IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public void Error_names_a_member_that_is_used_before_its_level()
+    {
+        using var old = new VirtualCluster(services => Register(services, setsNote: false));
+        old.Call(S1, (IRaftClient<Plan> client) => client.ProposeAsync(new Touch()));
+        old.Advance(2);
+
+        old.Deploy(services => Register(services, setsNote: true), S3);
+
+        Assert.Contains(old.Cluster[S3].Status.Alarms, alarm => alarm.Message.Contains("Note is added at", StringComparison.Ordinal));
+        static void Register(IServiceCollection services, bool setsNote) =>
+            services.AddRaft(raft => raft.Protocol = raft.Protocol with { HoldUpgrades = true }).AddStateMachine(new Plans(setsNote));
     }
 
     [Fact]
@@ -142,6 +171,33 @@ public sealed class ReplayCheckTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Restored_node_checks_its_replay_with_the_digest_of_the_backup()
+    {
+        var directory = Directory.CreateTempSubdirectory();
+        try
+        {
+            var (original, restored) = (directory.CreateSubdirectory("original"), directory.CreateSubdirectory("restored"));
+            var path = Path.Combine(directory.FullName, "backup");
+            await RunOnDisk(original, new Wallet(), node => node.ProposeAsync(new("Acme", -5)));
+            using (var backup = DataDirectory.CreateBackup(original.FullName))
+            await using (var file = File.Create(path))
+                await backup.WriteToAsync(file);
+
+            await DataDirectory.RestoreAsync(path, restored.FullName, S1, new());
+
+            await RunOnDisk(restored, Wallet.Changed, async node =>
+            {
+                for (var i = 0; i < 1000 && !node.Node.State.HasAlarm(AlarmKind.ApplyStopped); i++) await Task.Delay(10);
+                Assert.Contains(node.Status.Alarms, alarm => alarm.Message.Contains("another state", StringComparison.Ordinal));
+            });
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
     public void Dispose() => test.Dispose();
 
     private static async Task RunOnDisk(DirectoryInfo directory, Wallet release, Func<PlainNode<Balances, Payment, int>, Task> use)
@@ -158,5 +214,21 @@ public sealed class ReplayCheckTests : IDisposable
         };
         await using var node = RaftNode.Start(options, release);
         await use(new(node));
+    }
+
+    internal sealed record Plan(int Limit, [FeatureLevel(Added = 2)] string? Note = null);
+
+    [RaftCommand("touch")]
+    internal sealed record Touch : ICommand<Plan, int>
+    {
+        public (Plan State, int Result) Apply(Plan state, ApplyContext context) => (state with { Limit = state.Limit + 1 }, 0);
+    }
+
+    private sealed class Plans(bool setsNote) : RaftStateMachine<Plan>
+    {
+        public override Plan InitialState => new(5);
+
+        public override (Plan State, TResult Result) Apply<TResult>(Plan state, ICommand<Plan, TResult> command, ApplyContext context) =>
+            base.Apply(setsNote ? state with { Note = "early" } : state, command, context);
     }
 }
