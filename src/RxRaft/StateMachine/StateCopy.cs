@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Linq;
 
 namespace RxRaft;
 
@@ -82,7 +83,11 @@ internal sealed class StateCopy<TState>(
 
     public string? DescribeEarlyUse() => InspectData().DescribeEarlyUse(state.FeatureLevel);
 
-    private ulong ComputeValueDigest() => ValueDigest.Compute(stateMachine.GetComparedValue(state.State));
+    /// <remarks>The objects keep a removed member at one node, and lack it at another that has run the next release.</remarks>
+    private ulong ComputeValueDigest() =>
+        stateMachine.Contract.State.FindAllParts().Any(part => part.IsMember && part.Levels.Removed <= state.FeatureLevel)
+            ? ComputeDataDigest()
+            : ValueDigest.Compute(stateMachine.GetComparedValue(state.State));
 
     private ulong ComputeDataDigest() => InspectData().Digest;
 

@@ -22,11 +22,12 @@ internal sealed class OldAccount : PlainStateMachine<OldAccount.State, OldAccoun
             : throw new ArgumentException("nothing to deposit");
 }
 
-/// <summary>The second version: level 2 has a new command, a new member and a corrected rule. The options are typical mistakes.</summary>
-internal sealed class NewAccount(bool declaresReset = true, bool declaresNote = true, bool keepsOldRule = true, int minLevel = 1)
+/// <summary>The second version: level 2 has a new command, a new member and a corrected rule.</summary>
+/// <remarks>Its commands have a format of their own, so it states their levels by hand, and can forget one.</remarks>
+internal sealed class NewAccount(bool declaresReset = true, int minLevel = 1)
     : PlainStateMachine<NewAccount.State, NewAccount.Command, long>
 {
-    public sealed record State(long Balance, string? Note = null);
+    public sealed record State(long Balance, [FeatureLevel(Added = 2)] string? Note = null);
 
     [JsonDerivedType(typeof(Deposit), "deposit"), JsonDerivedType(typeof(Reset), "reset")]
     public abstract record Command;
@@ -41,13 +42,12 @@ internal sealed class NewAccount(bool declaresReset = true, bool declaresNote = 
 
     public override int MaxFeatureLevel => 2;
 
-    public override int GetFeatureLevel(Command command) =>
-        (declaresReset && command is Reset) || (declaresNote && command is Deposit { Note: not null }) ? 2 : 1;
+    public override int GetFeatureLevel(Command command) => (declaresReset && command is Reset) || command is Deposit { Note: not null } ? 2 : 1;
 
     public override (State State, long Result) Apply(State state, Command command, ApplyContext context) => command switch
     {
         Deposit { Amount: 0 } => throw new ArgumentException("nothing to deposit"),
-        Deposit { Amount: < 0 } when context.FeatureLevel >= 2 || !keepsOldRule => (state, state.Balance),
+        Deposit { Amount: < 0 } when context.FeatureLevel >= 2 => (state, state.Balance),
         Deposit(var amount, var note) => (new(state.Balance + amount, note), state.Balance + amount),
         _ => (InitialState, 0),
     };

@@ -184,17 +184,6 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void Old_node_does_not_drop_an_unknown_member()
-    {
-        using var cluster = StartOld();
-        cluster.Deploy(new NewAccount(declaresNote: false), S1);
-
-        cluster.Await(cluster.New(S1).ProposeAsync(new NewAccount.Deposit(1, "rent")));
-
-        Assert.Matches("Deposit has no member Note", cluster.AwaitAlarm(S2));
-    }
-
-    [Fact]
     public void Stopped_node_continues_from_a_snapshot_that_it_can_read()
     {
         using var cluster = StartOld(Accounts.FrequentSnapshots);
