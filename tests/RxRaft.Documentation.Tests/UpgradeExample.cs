@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Reactive.Concurrency;
+using Examples.V2;
 using RxRaft;
 using RxRaft.Storage;
 using RxRaft.Testing;
@@ -30,18 +31,16 @@ public sealed record TakeJob : ICommand<Jobs, string?>
 
 public sealed class UpgradeExample
 {
+    // begin-snippet: upgrades-test
     [Fact]
-    public void New_version_can_replace_the_old_one()
+    public void Releases_stay_compatible()
     {
-        // begin-snippet: upgrades-example-2
-        var second = TimeSpan.FromSeconds(1);
-        var result = RollingUpgradeTest.Run(
-            new Workload<V1.Holder>(new V1.LockService(), (random, _, _) => new V1.Acquire($"client {random.NextInt(3)}", second)),
-            new Workload<V2.Holder>(new V2.LockService(), (random, _, _) =>
-                new V2.Acquire($"client {random.NextInt(3)}", second, random.NextBool(0.2) ? true : null)));
-        Assert.Empty(result.UntestedCommands);
-        // end-snippet
+        var workload = new Workload<Holder>(new LockService(), (random, _, _) =>
+            new Acquire($"client {random.NextInt(3)}", TimeSpan.FromSeconds(10), Force: random.NextBool(0.2)));
+
+        Assert.Empty(UpgradeTest.Run(workload, directory: "releases").UntestedCommands);
     }
+    // end-snippet
 
     [Fact]
     public async Task New_version_is_safe_with_a_backup()
@@ -50,24 +49,25 @@ public sealed class UpgradeExample
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         var node = cluster[new(1)];
         cluster.Await(node.GetClient<V1.Holder>().ProposeAsync(new V1.Acquire("client", TimeSpan.FromSeconds(1))));
+        cluster.RunFor(TimeSpan.FromSeconds(2));
         using var backup = await node.CreateBackupAsync(new("locks"), allowStale: true);
         var backupPath = Path.GetTempFileName();
         await using (var file = File.Create(backupPath)) await backup.WriteToAsync(file);
 
-        // begin-snippet: upgrades-try-it-on-your-data
-        var result = BackupUpgradeTest.Run(backupPath, oldVersion: new V1.LockService(), newVersion: new V2.LockService());
-        Assert.True(result.CommandCount > 0);
+        // begin-snippet: upgrades-backup-test
+        var result = UpgradeTest.RunOnBackup(new LockService(), backupPath);
+        Assert.True(result.CheckedCommandCount > 0);
         Assert.NotEmpty(result.State.Owner);        // what the migration must keep
         // end-snippet
         File.Delete(backupPath);
     }
 
     [Fact]
-    public void Job_queue_gives_the_same_jobs_through_restarts_and_snapshots()
+    public void Job_queue_gives_the_same_jobs_after_a_snapshot_and_in_another_culture()
     {
         ICommand<Jobs>[] commands = [new AddJob("Backup"), new AddJob("archive"), new AddJob("zip"), new TakeJob()];
         var jobs = new Workload<Jobs>(new JobQueue(), (random, _, _) => commands[random.NextInt(commands.Length)]);
 
-        RollingUpgradeTest.Run(jobs, jobs);
+        Assert.Empty(UpgradeTest.Run(jobs, "releases/jobs", commandCount: 20).UntestedCommands);
     }
 }

@@ -11,8 +11,9 @@ public sealed class SaleTests
     public void Upgrade_test_reaches_a_fixed_date_behind_a_recurring_timer()
     {
         var workload = new Workload<Sale>(new Sales(), (_, _, _) => new Buy());
+        using var recordings = new Recordings();
 
-        Assert.Empty(RollingUpgradeTest.Run(workload, workload).UntestedCommands);
+        Assert.Empty(recordings.Release(workload).UntestedCommands);
     }
 
     [Fact]

@@ -123,10 +123,15 @@ public sealed class TypedCommandTests : IDisposable
         Assert.ThrowsAny<Exception>(() => Start(services => services.AddRaft(_ => { }).AddStateMachine(new Tallies(command)))).ToString());
 
     [Fact]
-    public void Release_can_rename_one_command_and_add_another() => Assert.Empty(RollingUpgradeTest.Run(
-        new Workload<Tally>(new Tallies(typeof(Add)), (_, number, _) => new Add(number)),
-        new Workload<Tally>(new NextTallies(), (random, number, _) => random.NextBool(0.2) ? new Reset() : new Increase(number)))
-        .UntestedCommands);
+    public void Release_can_rename_one_command_and_add_another()
+    {
+        using var recordings = new Recordings();
+        recordings.Release(new Workload<Tally>(new Tallies(typeof(Add)), (_, number, _) => new Add(number)));
+
+        var next = new Workload<Tally>(new NextTallies(), (random, number, _) => random.NextBool(0.2) ? new Reset() : new Increase(number));
+
+        Assert.Empty(recordings.Release(next).UntestedCommands);
+    }
 
     private void Start(Action<IServiceCollection> addNode)
     {

@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>Reports a safety property of Raft that did not hold in a simulated cluster, or a service that has failed in it.</summary>
-/// <remarks>A <see cref="BackupUpgradeTest"/> has no cluster. Its time and its seed are 0.</remarks>
+/// <remarks>An <see cref="UpgradeTest"/> has no cluster. Its time and its seed are 0.</remarks>
 public sealed class PropertyViolationException : RaftException
 {
     internal PropertyViolationException(

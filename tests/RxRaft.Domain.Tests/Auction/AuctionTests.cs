@@ -83,11 +83,9 @@ public sealed class AuctionTests
         var month = TimeSpan.FromDays(30);
         var workload = new Workload<House>(new AuctionHouse(), (random, _, house) =>
             Choose(random, house, month) is not (Watch or Retract) and var command ? command : new Register(Ada, 1));
+        using var recordings = new Recordings();
 
-        var result = RollingUpgradeTest.Run(workload, workload);
-
-        Assert.Equal([nameof(Retract), nameof(Watch)], result.UntestedCommands);
-        Assert.True(result.Duration > month, $"{result}");
+        Assert.Equal([nameof(Retract), nameof(Watch)], recordings.Release(workload).UntestedCommands);
     }
 
     [Theory]
@@ -97,9 +95,11 @@ public sealed class AuctionTests
     public void Upgrade_test_finds_a_changed_rule_behind_a_deadline(Type command, int seconds)
     {
         var old = CreateWorkload(TimeSpan.FromSeconds(seconds));
+        using var recordings = new Recordings();
+        recordings.Release(old);
 
         var found = Assert.Throws<PropertyViolationException>(
-            () => RollingUpgradeTest.Run(old, old with { StateMachine = new ChargesFeeWithoutLevel(command) }));
+            () => recordings.Release(old with { StateMachine = new ChargesFeeWithoutLevel(command) }));
 
         Assert.Matches($"(?i)after the command ..{command.Name}.* state.Bidders", found.Message);
     }

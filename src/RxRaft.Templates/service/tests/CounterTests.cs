@@ -39,6 +39,15 @@ public sealed class CounterTests(ITestOutputHelper output)
         output.WriteLine($"{report}");      // which work has run, and which faults have hit it
     }
 
+    // Replays the files in releases/ with today's code, so it finds a change that would alter stored data. Commit these files.
+    // To record a level that is not released yet: dotnet test -e RXRAFT_RECORD=main.level-1
+    [Fact]
+    public void Releases_stay_compatible()
+    {
+        var workload = new Workload<CounterState>(new CounterStateMachine(), (random, _, _) => new Increment($"page{random.NextInt(3)}"));
+        Assert.Empty(UpgradeTest.Run(workload).UntestedCommands);
+    }
+
     private static Task<long> IncrementAsync(IServiceProvider services) =>
         services.GetRequiredService<IRaftClient<CounterState>>().ProposeAsync(new Increment("visits"));
 

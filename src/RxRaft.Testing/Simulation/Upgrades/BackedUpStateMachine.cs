@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO;
-using System.Linq;
 
 namespace RxRaft.Testing;
 
@@ -17,16 +16,19 @@ internal sealed class BackedUpStateMachine
     public BackedUpStateMachine(Stream file, string path, string machineName)
     {
         this.machineName = machineName;
-        log = BackupFile.Read(file, path, onProgress: _ => { }).Log;
+        var contents = BackupFile.Read(file, path, onProgress: _ => { });
+        (log, Digest) = (contents.Log, contents.ReplayDigest);
         var start = file.Position;
         snapshot = file.AsLazySequence().Slice(start, log.Snapshot.Size);
         number = log.Configuration.Metadata.FindMachineNumber(machineName).Case as int?
             ?? throw new InvalidBackupException(
                 path, $"has no data of {StateMachineLevel.Describe(machineName)}: take a backup after its first use");
-        CommandCount = Entries.Count(entry => entry.Payload is Payload.Command && Concerns(entry));
     }
 
-    public int CommandCount { get; }
+    /// <inheritdoc cref="BackupContents.ReplayDigest"/>
+    public StateDigest? Digest { get; }
+
+    public RecordedContract? Contract => log.Configuration.Metadata.FindContract(machineName);
 
     public int FeatureLevel => log.Configuration.Metadata.GetFeatureLevel(machineName);
 

@@ -1,133 +1,83 @@
 using System.Collections.Generic;
-using static RxRaft.Testing.VersionComparison;
+using System.Linq;
 
 namespace RxRaft.Testing;
 
-/// <summary>Replays a backup with two versions of a state machine side by side, up to their first difference.</summary>
-internal sealed class BackupReplay<TOldState, TState>(
-    BackedUpStateMachine backup, IStateMachine<TOldState> oldVersion, IStateMachine<TState> newVersion)
+/// <summary>Replays a backup with a new release, with the checks of a node that starts with this data.</summary>
+internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine, BackedUpStateMachine backup)
 {
-    /// <summary>The approximate total size of the compared states. Comparing a large state after each command would take hours.</summary>
-    private const long ComparedBytes = 8 << 20;
+    private readonly System.Collections.Generic.HashSet<Type> appliedTypes = [];
+    private int commandCount;
 
-    /// <summary>Limits the memory for the states that wait for a comparison.</summary>
-    private const int MaxInterval = 10_000;
-
-    private readonly ReplicatedStateBuilder<TOldState, RaftResult> oldReplica =
-        VersionComparison.Require(() => backup.Restore(oldVersion), "the old version cannot read the snapshot");
-
-    private readonly ReplicatedStateBuilder<TState, RaftResult> newReplica =
-        VersionComparison.Require(() => backup.Restore(newVersion), "the new version cannot read the snapshot");
-
-    private readonly List<Step> uncompared = [];
-    private long interval = 1;
-
-    /// <summary>Returns the state of the new version after the last entry.</summary>
-    /// <exception cref="PropertyViolationException">The versions differ.</exception>
-    public ReplicatedState<TState, RaftResult> Run()
+    /// <exception cref="PropertyViolationException">The release is not safe with this data.</exception>
+    public UpgradeTestResult<TState> Run()
     {
-        if (backup.FeatureLevel < newVersion.MinFeatureLevel)
-            throw CreateViolation($"the backup has level {backup.FeatureLevel}: raise MinFeatureLevel only when the new level is active");
-
-        AddStep(entry: None);
+        RequireContract();
+        var replica = Violations.Require(() => backup.Restore(stateMachine), "this release cannot read the snapshot");
+        (int Count, List<Type> Types) covered = (0, []);
         foreach (var entry in backup.Entries)
         {
-            if (backup.Concerns(entry)) ApplyToBoth(entry);
-            else Skip(entry);
+            if (backup.Concerns(entry)) Apply(replica, entry);
+            else replica.Skip(new(entry));
+
+            if (entry.Index == backup.Digest?.LastApplied.Index && CompareWithDigest(replica)) covered = (commandCount, [.. appliedTypes]);
         }
 
-        CompareWaitingStates();
-        return newReplica.ReplicatedState;
+        var machine = new MachineAtLevel<TState>(stateMachine, backup.FeatureLevel, checksDeterminism: true);
+        return new()
+        {
+            State = machine.UpgradeToHighestLevel(machine.RequireSnapshot(replica.State)),
+            CommandCount = commandCount,
+            CheckedCommandCount = covered.Count,
+            UntestedCommands = machine.NameOtherCommands(covered.Types),
+        };
     }
 
-    private static string? FindExceptionType<T>(object? outcome) => outcome is RequestOutcome<T>.Failed(var type, _) ? type : null;
-
-    private void Skip(LogEntry entry)
+    private void RequireContract()
     {
-        oldReplica.Skip(new(entry));
-        newReplica.Skip(new(entry));
+        var level = backup.FeatureLevel;
+        if (level < stateMachine.MinFeatureLevel)
+            throw Violations.Create(
+                TextFormat.Invariant($"the backup has level {level}: raise MinFeatureLevel only when the new level is active"));
+        if (level > stateMachine.MaxFeatureLevel)
+            throw Violations.Create(TextFormat.Invariant($"the backup has level {level}: MaxFeatureLevel must not be lower"));
+        if (backup.Contract is { } recorded && stateMachine.Contract.DescribeDifferences(recorded.Json, level) is { } differences)
+            throw Violations.Create(TextFormat.Invariant($"the contract of level {level} has changed: {differences}"));
     }
 
-    private void ApplyToBoth(LogEntry entry)
+    private void Apply(ReplicatedStateBuilder<TState, RaftResult> replica, LogEntry entry)
     {
-        var oldOutcome = Apply(oldVersion, oldReplica, entry, "old").Case;
-        var newOutcome = Apply(newVersion, newReplica, entry, "new").Case;
-        if (CompareExceptions(FindExceptionType<RaftResult>(oldOutcome), FindExceptionType<RaftResult>(newOutcome)) is { } exceptions)
-            Fail(DescribeDifference(entry, exceptions));
-
-        if (entry.Payload is Payload.Command or Payload.Configure) AddStep(entry);
-        if ((oldOutcome, newOutcome) is (RequestOutcome<RaftResult>.Applied(var oldResult), RequestOutcome<RaftResult>.Applied(var result))
-            && CompareResults((oldVersion.ResultSerializer, oldResult), (newVersion.ResultSerializer, result)) is { } results)
-            Fail(DescribeDifference(entry, results));
-    }
-
-    private Option<RequestOutcome<TAnyResult>> Apply<TAnyState, TAnyCommand, TAnyResult>(
-        IStateMachine<TAnyState, TAnyCommand, TAnyResult> version, ReplicatedStateBuilder<TAnyState, TAnyResult> replica, LogEntry entry,
-        string name)
-    {
+        Option<RequestOutcome<RaftResult>> outcome;
         try
         {
-            return version.Apply(replica, entry);
+            outcome = stateMachine.Apply(replica, entry);
         }
         catch (Exception failure)
         {
-            CompareWaitingStates();
-            throw CreateViolation($"the {name} version cannot apply {Describe(entry)}", failure);
-        }
-    }
-
-    /// <summary>Throws for a difference, or for an earlier one between the states, which is then its likely cause.</summary>
-    private void Fail(string difference)
-    {
-        CompareWaitingStates();
-        throw CreateViolation(difference);
-    }
-
-    private void AddStep(Option<LogEntry> entry)
-    {
-        // An initial state is one of its version's lowest level, also before the log has reached that level.
-        if (newReplica.FeatureLevel < Math.Max(oldVersion.MinFeatureLevel, newVersion.MinFeatureLevel)) return;
-
-        uncompared.Add(new(entry, oldReplica.State, newReplica.State));
-        if (uncompared.Count >= interval) CompareWaitingStates();
-    }
-
-    private void CompareWaitingStates()
-    {
-        if (uncompared is not [.., var last]) return;
-        if (FindDifference(last) is not null)
-        {
-            var first = FindFirstDifferentStep();
-            throw CreateViolation(DescribeDifference(first.Entry, FindDifference(first)!));
+            var content = entry.Payload is Payload.Command command
+                ? $"the command {CommandText.Format(stateMachine.CommandSerializer, command.Bytes)}"
+                : "the entry";
+            throw Violations.Create($"this release cannot apply {content} at {entry.Index}", failure);
         }
 
-        uncompared.Clear();
-        long size = newVersion.StateSerializer.ToBytes(last.NewState).Length;
-        interval = Math.Min(1 + size * backup.CommandCount / ComparedBytes, MaxInterval);
+        if (entry.Payload is Payload.Command) commandCount++;
+        if (outcome.Case is RequestOutcome<RaftResult>.Applied(var result)) appliedTypes.Add(result.CommandType);
     }
 
-    private Step FindFirstDifferentStep()
+    /// <returns>Whether the digest could be compared.</returns>
+    private bool CompareWithDigest(ReplicatedStateBuilder<TState, RaftResult> replica)
     {
-        var (low, high) = (0, uncompared.Count - 1);
-        while (low < high)
-        {
-            var middle = (low + high) / 2;
-            if (FindDifference(uncompared[middle]) is null) low = middle + 1;
-            else high = middle;
-        }
+        var copy = new StateCopy<TState>(stateMachine, replica.ReplicatedState, maxVerifiedBytes: null);
+        var own = Violations.Require(copy.ComputeDigest, "the digest of the state cannot be computed").Case as StateMachineDigest;
+        var comparison = own is null ? null : backup.Digest!.Find(stateMachine.ProtocolName)?.CompareWith(own);
+        if (comparison != DigestComparison.OtherData) return comparison is not (null or DigestComparison.NotComparable);
 
-        return uncompared[high];
+        var types = string.Join(", ", appliedTypes.Select(type => type.Name).Order(StringComparer.Ordinal).DefaultIfEmpty("none"));
+        var newLevel = Math.Max(backup.FeatureLevel + 1, stateMachine.MaxFeatureLevel);
+        throw Violations.Create(
+            $"the replay up to {replica.LastApplied} gives other data than the node had, so a node with this release would stop applying. "
+            + $"The commands that have succeeded are: {types}. If a rule has changed, keep the old rule, and use the new one only if "
+            + TextFormat.Invariant($"context.FeatureLevel >= {newLevel}. Other causes are a changed InitialState, ")
+            + "another version of .NET or of a library, and a rule that is not deterministic");
     }
-
-    private string? FindDifference(Step step) => CompareStates(
-        (oldVersion.StateSerializer, step.OldState), (newVersion.StateSerializer, step.NewState), newVersion.GetComparedValue);
-
-    private string DescribeDifference(Option<LogEntry> entry, string difference) =>
-        $"{entry.Match(last => $"after {Describe(last)}", "before the first command")}, {difference}. {Remedy}";
-
-    private string Describe(LogEntry entry) => entry.Payload is Payload.Command command
-        ? $"the command {CommandText.Format(oldVersion.CommandSerializer, command.Bytes)} at {entry.Index}"
-        : $"the entry at {entry.Index}";
-
-    private sealed record Step(Option<LogEntry> Entry, TOldState OldState, TState NewState);
 }

@@ -3,7 +3,7 @@ using System.Linq;
 using System.Text.Json.Serialization;
 using Google.Protobuf;
 using static RxRaft.Protocol.DigestComparison;
-using static RxRaft.Tests.DocumentedChanges;
+using static RxRaft.Tests.ChangedTypes;
 
 namespace RxRaft.Tests;
 

@@ -1,16 +1,17 @@
 using System.Collections.Immutable;
 using System.IO;
 using System.Linq;
+using System.Text.Json.Serialization;
 using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
-public sealed class BackupUpgradeTestTests : IDisposable
+public sealed class UpgradeTestOnBackupTests : IDisposable
 {
     private readonly VirtualCluster<Balances, Payment, int> test = Wallets.Start();
     private readonly string path = Path.GetTempFileName();
 
-    public BackupUpgradeTestTests() => test.Pay(100, -5, -7);
+    public UpgradeTestOnBackupTests() => test.Pay(100, -5, -7);
 
     [Fact]
     public async Task Safe_release_returns_the_migrated_state()
@@ -19,32 +20,38 @@ public sealed class BackupUpgradeTestTests : IDisposable
         test.Pay(1, 1);
         await BackUp();
 
-        var result = BackupUpgradeTest.Run(path, new Wallet(), new Wallet { Levels = (1, 2), Upgrade = ToUpperCase });
+        var result = UpgradeTest.RunOnBackup(new Wallet { Levels = (1, 2), Upgrade = ToUpperCase }, path);
 
-        Assert.Equal((90, 2), (result.State.ByAccount["ACME"], result.CommandCount));
+        Assert.Equal((90, 2, 2), (result.State.ByAccount["ACME"], result.CommandCount, result.CheckedCommandCount));
     }
 
     [Fact]
-    public Task Changed_rule_is_named_by_its_first_command() =>
-        AssertUnsafe(Wallet.Changed, @"""Amount"":-5} at \S+, state.ByAccount\[].Value differs");
+    public Task Changed_rule_is_found() => AssertUnsafe(Wallet.Changed, "gives other data than the node had.*FeatureLevel >= 2");
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public Task First_command_is_also_found_if_the_state_is_compared_only_at_intervals()
+    public async Task Commands_after_the_digest_do_not_count_as_checked()
     {
-        test.Pay(test.Main, new string('x', 500_000), 1);
-        test.TakeSnapshots();
-        test.Pay([.. Enumerable.Range(0, 100).Select(number => 8 - number)]);
+        test.Await(test.Main.ProposeAsync(new("Acme", 1)));
+        await BackUp();
 
-        return AssertUnsafe(Wallet.Changed, @"""Amount"":-1} at");
+        var result = UpgradeTest.RunOnBackup(new Wallet(), path);
+
+        Assert.Equal((4, 3, 0), (result.CommandCount, result.CheckedCommandCount, result.UntestedCommands.Count));
     }
 
     [Fact]
-    public Task Changed_result_is_found() => AssertUnsafe(new Wallet { Result = 1 }, @"""Amount"":100}.*result differs");
+    public async Task Backup_without_commands_has_tested_none()
+    {
+        test.TakeSnapshots();
+        await BackUp();
+
+        var result = UpgradeTest.RunOnBackup(Wallet.Changed, path);
+
+        Assert.Equal((0, 1), (result.CheckedCommandCount, result.UntestedCommands.Count));
+    }
 
     [Fact]
-    public Task New_exception_is_found() => AssertUnsafe(
-        new Wallet { GetAmount = (payment, _) => (int)checked((uint)payment.Amount) }, "-5}.*throws nothing, the new one .*Overflow");
+    public Task Changed_contract_is_found() => AssertUnsafe(new OtherState(), "contract of level 1 has changed.*ByAccount");
 
     [Fact]
     public Task Migration_that_fails_on_the_real_data_is_found()
@@ -60,7 +67,7 @@ public sealed class BackupUpgradeTestTests : IDisposable
         var calls = 0;
         var release = new Wallet { Levels = (1, 2), Upgrade = state => new(state.ByAccount.Add("calls", calls++)) };
 
-        return AssertUnsafe(release, "gives another state.ByAccount.* each time");
+        return AssertUnsafe(release, "level 2 gives a different state.ByAccount");
     }
 
     [Fact]
@@ -74,14 +81,14 @@ public sealed class BackupUpgradeTestTests : IDisposable
 
     [Fact]
     public Task Command_that_cannot_be_read_is_found() =>
-        AssertUnsafe(new OtherCommands(), "the new version cannot apply the command.*100");
+        AssertUnsafe(new OtherCommands(), "this release cannot apply the command.*100");
 
     [Fact]
     public Task Snapshot_that_cannot_be_read_is_found()
     {
         test.TakeSnapshots();
 
-        return AssertUnsafe(CreateOtherProgram(), "the new version cannot read the snapshot.*ByAccount");
+        return AssertUnsafe(new Stricter(), "this release cannot read the snapshot");
     }
 
     [Theory]
@@ -97,11 +104,10 @@ public sealed class BackupUpgradeTestTests : IDisposable
         test.Pay(test.Named, "Named", -2);
         await BackUp();
 
-        var result = BackupUpgradeTest.Run(path, machine, new Wallet().AsNamed());
-        var violation = Assert.Throws<PropertyViolationException>(() => BackupUpgradeTest.Run(path, machine, Wallet.Changed.AsNamed()));
+        var result = UpgradeTest.RunOnBackup(machine, path);
 
         Assert.Equal((18, commandCount), (Assert.Single(result.State.ByAccount).Value, result.CommandCount));
-        Assert.Contains(":-2}", violation.Message, StringComparison.Ordinal);
+        Assert.Throws<PropertyViolationException>(() => UpgradeTest.RunOnBackup(Wallet.Changed.AsNamed(), path));
     }
 
     [Fact]
@@ -114,7 +120,7 @@ public sealed class BackupUpgradeTestTests : IDisposable
         test.Pay(node, "Time", 0);
         await BackUp();
 
-        var result = BackupUpgradeTest.Run(path, machine, machine);
+        var result = UpgradeTest.RunOnBackup(machine, path);
 
         Assert.Equal(node.LatestState.State.ByAccount["Time"], result.State.ByAccount["Time"]);
     }
@@ -125,24 +131,17 @@ public sealed class BackupUpgradeTestTests : IDisposable
         await BackUp();
         var machine = new Wallet().AsNamed();
 
-        AssertRefused(() => BackupUpgradeTest.Run(path, machine, machine), "has no data of the state machine 'wallet'");
+        AssertRefused(() => UpgradeTest.RunOnBackup(machine, path), "has no data of the state machine 'wallet'");
     }
 
     [Fact]
-    public void Renamed_state_machine_is_refused() =>
-        AssertRefused(() => BackupUpgradeTest.Run(path, new Wallet().AsNamed(), new Wallet().AsNamed("purse")), "keep its name");
-
-    [Fact]
-    public void Incomplete_file_is_refused() => AssertRefused(() => BackupUpgradeTest.Run(path, new Wallet(), new Wallet()), "is cut off");
+    public void Incomplete_file_is_refused() => AssertRefused(() => UpgradeTest.RunOnBackup(new Wallet(), path), "is cut off");
 
     public void Dispose()
     {
         test.Dispose();
         File.Delete(path);
     }
-
-    private static Release<DocumentedChanges.Total, int, DocumentedChanges.Total> CreateOtherProgram() =>
-        new(new(0), [], (state, _, _) => (state, state));
 
     private static Balances ToUpperCase(Balances state) =>
         new(state.ByAccount.ToImmutableDictionary(account => account.Key.ToUpperInvariant(), account => account.Value));
@@ -152,7 +151,7 @@ public sealed class BackupUpgradeTestTests : IDisposable
     private async Task AssertUnsafe<TState, TCommand, TResult>(PlainStateMachine<TState, TCommand, TResult> release, string pattern)
     {
         await BackUp();
-        var violation = Assert.Throws<PropertyViolationException>(() => BackupUpgradeTest.Run(path, new Wallet(), release));
+        var violation = Assert.Throws<PropertyViolationException>(() => UpgradeTest.RunOnBackup(release, path));
         Assert.Matches(pattern, violation.Message);
     }
 
@@ -161,6 +160,27 @@ public sealed class BackupUpgradeTestTests : IDisposable
         using var backup = await test.Main.Node.CreateBackupAsync(new("wallet"), allowStale: true);
         await using var file = File.Create(path);
         await backup.WriteToAsync(file);
+    }
+
+    private sealed class OtherState : PlainStateMachine<ChangedTypes.Total, Payment, int>
+    {
+        public override ChangedTypes.Total InitialState => new(0);
+
+        public override (ChangedTypes.Total State, int Result) Apply(ChangedTypes.Total state, Payment command, ApplyContext context) =>
+            (state, 0);
+    }
+
+    /// <summary>Has the contract of <see cref="Balances"/>.</summary>
+    private sealed record SmallBalances(ImmutableDictionary<string, int> ByAccount) : IJsonOnDeserialized
+    {
+        public void OnDeserialized() => ArgumentOutOfRangeException.ThrowIfGreaterThan(ByAccount.Values.Sum(), 10);
+    }
+
+    private sealed class Stricter : PlainStateMachine<SmallBalances, Payment, int>
+    {
+        public override SmallBalances InitialState => new([]);
+
+        public override (SmallBalances State, int Result) Apply(SmallBalances state, Payment command, ApplyContext context) => (state, 0);
     }
 
     private sealed class OtherCommands : PlainStateMachine<Balances, int, int>

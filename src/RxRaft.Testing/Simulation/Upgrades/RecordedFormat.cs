@@ -1,0 +1,49 @@
+using System.Text;
+using System.Text.Json;
+
+namespace RxRaft.Testing;
+
+/// <summary>Converts states, commands or results to the JSON in a recording, and back. Other formats become Base64.</summary>
+/// <param name="serializer">That of the state machine.</param>
+/// <param name="type">The contract of what it writes.</param>
+/// <param name="level">The level of the recording.</param>
+internal sealed class RecordedFormat<T>(ISerializer<T> serializer, ContractType type, int level)
+{
+    /// <param name="value">What is written.</param>
+    /// <param name="commandName">The stored name of a command, for that command or its result.</param>
+    public string Write(T value, string? commandName = null)
+    {
+        var bytes = serializer.ToBytes(value);
+        var isOwnFormat = (commandName is null ? type : type.Find(commandName)!.Type) == ContractType.Custom;
+        if (!isOwnFormat) return JsonText.Normalize(JsonText.Parse(Encoding.UTF8.GetString(bytes.Span)), type);
+
+        return FindExactJson(bytes.Span) ?? JsonText.CreateObject(
+            (JsonText.Base64, $"\"{Convert.ToBase64String(bytes.Span)}\""),
+            ("of", commandName is null ? null : JsonText.Quote(commandName)));
+    }
+
+    public T Read(string json) => serializer.Deserialize(GetBytes(json));
+
+    /// <summary>Reads the stored data as a node does for its digests.</summary>
+    public StoredData Inspect(string json) => StoredData.Inspect(GetBytes(json), type, level);
+
+    /// <summary>Returns what a recording keeps. The release that deletes a removed member could not tell it from other data.</summary>
+    public string DropRemovedMembers(string json) => JsonText.Normalize(JsonText.Parse(json), type, level);
+
+    private static byte[] GetBytes(string json) =>
+        JsonText.IsBase64(json) ? JsonText.Parse(json).GetProperty(JsonText.Base64).GetBytesFromBase64() : Encoding.UTF8.GetBytes(json);
+
+    /// <summary>A serializer of the application must get back exactly its bytes, even if they look like JSON.</summary>
+    private static string? FindExactJson(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            var json = JsonText.Normalize(JsonText.Parse(Encoding.UTF8.GetString(bytes)));
+            return bytes.SequenceEqual(Encoding.UTF8.GetBytes(json)) ? json : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}
