@@ -8,9 +8,7 @@ namespace Orders;
 [JsonConverter(typeof(JsonStringEnumConverter<Status>))]
 internal enum Status { Unpaid, Paid, Expired }
 
-/// <param name="Email">Has a default, because the orders in earlier snapshots lack it.</param>
-internal sealed record Order(
-    Guid Id, string Item, Status Status, DateTimeOffset PayBy, DateTimeOffset ChangedAt, string Email = Place.DefaultEmail);
+internal sealed record Order(Guid Id, string Item, Status Status, DateTimeOffset PayBy, DateTimeOffset ChangedAt, string Email);
 
 internal sealed record Mail(string To, Guid OrderId, Status Status, string Text);
 

@@ -73,7 +73,10 @@ internal sealed class StateCopy<TState>(
 
         try
         {
-            return digest.CompareWith(Contract, Schema, ComputeValueDigest, ComputeDataDigest) == DigestComparison.OtherData;
+            // The digest of another format than JSON does not see values that have changed places, so there the objects decide.
+            var comparison = digest.CompareWith(Contract, Schema, ComputeValueDigest, ComputeDataDigest);
+            return comparison == DigestComparison.OtherData
+                || (comparison == DigestComparison.OtherObjects && stateMachine.Contract.State == ContractType.Custom);
         }
         catch (Exception)
         {

@@ -4,7 +4,6 @@ namespace Examples.V2;
 
 public sealed record Holder(string Owner, TimeSpan Until);
 
-// begin-snippet: upgrades-example
 [RaftCommand("acquire")]
 public sealed record Acquire(string Owner, TimeSpan Duration, [FeatureLevel(Added = 2)] bool Force = false) : ICommand<Holder, bool>
 {
@@ -21,4 +20,3 @@ public sealed class LockService : RaftStateMachine<Holder>
 {
     public override Holder InitialState => new("", TimeSpan.Zero);
 }
-// end-snippet

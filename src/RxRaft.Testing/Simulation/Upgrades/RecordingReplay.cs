@@ -50,7 +50,7 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
             if (recorded.Result is { } result) Read(() => machine.Results.Read(result), $"the result of {description}");
 
             (state, var outcome) = machine.Apply(state, command, context);
-            if (machine.GetDigests(outcome) == machine.GetDigests(recorded)) continue;
+            if (machine.GetDigests(outcome) == machine.GetDigests(recorded) && FindResultMember(recorded, outcome) is null) continue;
 
             var difference = DescribeException(recorded, outcome) ?? DescribeResult(recorded, outcome)
                 ?? DescribeChanges(recorded, outcome) ?? DescribeEnd(state, history, appliedCount: number + 1);
@@ -58,6 +58,7 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
         }
 
         RequireState(ReadState(history.End), history.End, ChangedFormat, FormatRemedy);
+        if (JsonText.IsBase64(history.End)) RequireState(state, history.End, "after the last command", RuleRemedy);
         return machine.RequireSnapshot(state);
     }
 
@@ -97,10 +98,12 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
     private void RequireState(TState state, string recorded, string cause, string remedy)
     {
         var (states, json) = (machine.States, machine.WriteState(state));
-        if (states.Inspect(json).Digest == states.Inspect(recorded).Digest) return;
+        var isOwnFormat = JsonText.IsBase64(json) || JsonText.IsBase64(recorded);
+        var member = isOwnFormat ? FindMember(ReadState(recorded), state) : null;
+        if (member is null && states.Inspect(json).Digest == states.Inspect(recorded).Digest) return;
 
-        var difference = JsonText.IsBase64(json) || JsonText.IsBase64(recorded)
-            ? $"{FindMember(ReadState(recorded), state) ?? "the stored state"} differs"
+        var difference = isOwnFormat
+            ? $"{member ?? "the stored state"} differs"
             : Describe(JsonDifference.Find(recorded, states.DropRemovedMembers(json), "state"), _ => "absent");
         throw CreateViolation($"{cause}: {difference}", remedy);
     }
@@ -116,16 +119,21 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
 
     private string? DescribeResult(CommandOutcome recorded, CommandOutcome outcome)
     {
+        if (FindResultMember(recorded, outcome) is { } member) return $"{member} differs";
         if (machine.GetDigests(recorded).Result == machine.GetDigests(outcome).Result) return null;
         if ((recorded.Result, outcome.Result) is not ({ } old, { } current))
             return Describe([new("result", recorded.Result, outcome.Result)], _ => "a value that cannot be stored");
 
-        if (!JsonText.IsBase64(old) && !JsonText.IsBase64(current))
-            return Describe(JsonDifference.Find(old, current, "result"), _ => "absent");
-
-        var member = ValueDifference.Find(machine.Results.Read(old).Value, machine.Results.Read(current).Value, "result");
-        return $"{member ?? "the stored result"} differs";
+        return JsonText.IsBase64(old) || JsonText.IsBase64(current)
+            ? "the stored result differs"
+            : Describe(JsonDifference.Find(old, current, "result"), _ => "absent");
     }
+
+    /// <summary>Compares the objects of results that are not JSON, because their digests do not see values that change places.</summary>
+    private string? FindResultMember(CommandOutcome recorded, CommandOutcome outcome) =>
+        (recorded.Result, outcome.Result) is ({ } old, { } current) && JsonText.IsBase64(old)
+            ? ValueDifference.Find(machine.Results.Read(old).Value, machine.Results.Read(current).Value, "result")
+            : null;
 
     /// <summary>The states before the command were equal, so the changes show where the new ones differ.</summary>
     private static string? DescribeChanges(CommandOutcome recorded, CommandOutcome outcome)

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Collections.Immutable;
 using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -101,7 +102,7 @@ internal sealed class ContractReader
         if (isMap && LanguageExtConverters.Contains(info.Converter)) return new(ContractForm.Map, "list of pairs");
 
         var isList = type.IsInterface
-            ? type.Name.Contains("List", StringComparison.Ordinal)
+            ? type.Name.Contains("List", StringComparison.Ordinal) || ValueShape.IsOneOf(type, typeof(IImmutableQueue<>))
             : CollectionKind.For(type) is { IsOrdered: true, IsSorted: false };
         var (form, kind) = isMap ? (ContractForm.Map, "map") : isList ? (ContractForm.List, "list") : (ContractForm.Set, "set");
 
