@@ -80,7 +80,8 @@ public class StateChecksTests
 
         var step = Report(Report(Given.Follower(), S2, others), S3, others).Process(new Input.DigestComputed(Own));
 
-        Assert.Equal((raisesAlarm, stops), (step.State.HasAlarm(AlarmKind.StateDiverged), step.Effects.OfType<Effect.StopApplying>().Any()));
+        Assert.Equal(raisesAlarm, step.State.HasAlarm(AlarmKind.StateDiverged));
+        Assert.Equal(stops, step.Effects.OfType<Effect.StopApplying>().Any());
     }
 
     [Fact]

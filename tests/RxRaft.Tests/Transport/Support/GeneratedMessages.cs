@@ -13,8 +13,8 @@ internal static class GeneratedMessages
     private static readonly Gen<Round> Round = Number.Select(value => new Round(value));
     public static readonly Gen<LogIndex> Index = Number.Select(value => new LogIndex(value));
 
-    public static readonly Gen<StateDigest> Digest = Gen.Select(Index, Gen.ULong.Array[5], (index, numbers) =>
-        new StateDigest(new(new(numbers[0]), index), Seq1(new StateMachineDigest("locks", numbers[1], numbers[2], numbers[3], numbers[4]))));
+    public static readonly Gen<StateDigest> Digest = Gen.Select(Index, Gen.ULong.Array[5], (index, numbers) => new StateDigest(
+        new(new(numbers[0]), index), Seq1(new StateMachineDigest("locks", numbers[1], numbers[2], numbers[3], numbers[4]))));
     public static readonly Gen<LogPosition> Position = Gen.Select(Term, Index, (term, index) => new LogPosition(term, index));
     public static readonly Gen<RequestId> Request =
         Gen.Select(Number, Number, (session, sequence) => new RequestId(new(session), sequence));
