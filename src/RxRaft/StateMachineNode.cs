@@ -55,7 +55,9 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         keyLimit = new(() => Runtime.View.Now);
         Shortages = new(Runtime.View, isMeasuring: () => Applier!.Meter is { IsOutrun: true }, key => Applier!.FindOutcome(key));
         Queries = new(Id, definition);
-        Feed = new(definition, Runtime.View, Runtime.Clients.Internal, Runtime.Threads.Timers, Runtime.Threads.Observers, progress);
+        Feed = new(
+            definition, Runtime.View, Runtime.Clients.Internal, Runtime.Threads.Timers, Runtime.Threads.Observers,
+            isUntrusted: () => progress.IsStateUntrusted);
         Runtime.Observers.EndWithNode(Feed.OnStopped);
         LiveQueries = StartLiveQueries();
         Client = new(new NodeChannel<TState>(this, CreateChannel(Runtime.Clients)));

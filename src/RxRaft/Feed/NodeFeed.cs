@@ -9,7 +9,7 @@ namespace RxRaft;
 internal sealed class NodeFeed<TState>
 {
     private readonly LocalNodeView node;
-    private readonly StateMachineProgress progress;
+    private readonly Func<bool> isUntrusted;
     private readonly ResultSizes<RaftResult> resultSizes;
     private readonly ISerializer<ICommand<TState>> serializer;
     private readonly RecentValues<ICommand<TState>> decoded;
@@ -18,9 +18,9 @@ internal sealed class NodeFeed<TState>
 
     public NodeFeed(
         IStateMachine<TState> stateMachine, LocalNodeView node, ClientRequests requests, IScheduler timers, ObserverScheduler observers,
-        StateMachineProgress progress)
+        Func<bool> isUntrusted)
     {
-        (this.node, this.progress) = (node, progress);
+        (this.node, this.isUntrusted) = (node, isUntrusted);
         resultSizes = new(node.State.Options.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
         serializer = stateMachine.CommandSerializer;
         decoded = new(node.State.Options.Limits.FeedLimit);
@@ -49,8 +49,8 @@ internal sealed class NodeFeed<TState>
     /// <summary>None until the node has joined. A restore puts the new identity into every configuration of the old log.</summary>
     public ClusterIdentity History => node.State.Configuration.Metadata.Identity;
 
-    /// <summary>Whether subscribers must wait. The next entry or confirmation wakes them.</summary>
-    public bool IsUntrusted => progress.IsStateUntrusted;
+    /// <summary>Whether the states are unchecked or wrong. Subscribers then wait for the next entry or confirmation.</summary>
+    public bool IsUntrusted => isUntrusted();
 
     /// <summary>Null while the node runs. Then it contains the reason of a halt, or null.</summary>
     public StrongBox<Exception?>? End => end;

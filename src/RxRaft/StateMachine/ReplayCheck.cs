@@ -53,7 +53,7 @@ internal sealed class ReplayCheck(
         if (CompareIfDue() is { } difference)
         {
             replica.Stop(difference);
-            return (difference, result.FailedCommands, StatesToCheck: null);
+            return result with { Progress = difference };
         }
 
         progress.IsStateUntrusted = expected is not null;

@@ -47,7 +47,8 @@ public sealed class CanaryTests : IDisposable
         test.Await(test.Cluster[test.Leader].Operators.TryTransferLeadership(S3));
         test.Pay(-5);
 
-        test.Advance(15);
+        test.RunUntil(() => test.Stopped is not [], "a node stops");
+        test.Advance(1.5);
 
         Assert.Equal([S3], test.Stopped);
         Assert.NotEqual(S3, test.Leader);
@@ -100,6 +101,7 @@ public sealed class CanaryTests : IDisposable
     {
         test.Pay(-5);
         test.Deploy(new Wallet(), S3);
+        test.Advance(70);
         test.Pay(1);
         test.Advance(1);
 

@@ -188,7 +188,7 @@ public sealed class ReplayCheckTests : IDisposable
 
             await RunOnDisk(restored, Wallet.Changed, async node =>
             {
-                for (var i = 0; i < 1000 && !node.Node.State.HasAlarm(AlarmKind.ApplyStopped); i++) await Task.Delay(10);
+                await Waits.WaitUntil(() => node.Node.State.HasAlarm(AlarmKind.ApplyStopped));
                 Assert.Contains(node.Status.Alarms, alarm => alarm.Message.Contains("another state", StringComparison.Ordinal));
             });
         }
