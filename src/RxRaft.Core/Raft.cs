@@ -36,7 +36,7 @@ public static class Raft
         var started = stored.ResetElectionDeadline() with
         {
             CommitIndex = committed,
-            Identity = stored.Identity with { Contracts = contracts ?? [] },
+            Identity = stored.Identity with { Contracts = contracts ?? ValueList<RecordedContract>.Empty },
         };
         return ReportStart(started)
             .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, stateMachines ?? NodeInfo.DefaultMachines, address))

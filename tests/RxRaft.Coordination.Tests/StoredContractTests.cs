@@ -1,11 +1,13 @@
 namespace RxRaft.Coordination;
 
-/// <summary>Clusters remember these contracts. If one changes, they do not start with the next release of RxRaft: add a level instead.</summary>
+/// <summary>A cluster would not start with a release of RxRaft that changes one of these contracts. Add a level instead.</summary>
 public sealed class StoredContractTests
 {
     [Fact]
-    public void Contract_of_workers_never_changes() => Assert.Equal(0x0UL, WorkerStateMachine.Instance.Contract.GetHash(level: 1));
+    public void Contract_of_workers_never_changes() =>
+        Assert.Equal(11909153865550114081, WorkerStateMachine.Instance.Contract.GetHash(level: 1));
 
     [Fact]
-    public void Contract_of_settings_never_changes() => Assert.Equal(0x0UL, SettingsStateMachine.Instance.Contract.GetHash(level: 1));
+    public void Contract_of_settings_never_changes() =>
+        Assert.Equal(12305762958395257220, SettingsStateMachine.Instance.Contract.GetHash(level: 1));
 }

@@ -1,8 +1,9 @@
 namespace RxRaft.DistributedLock;
 
-/// <summary>Clusters remember these contracts. If one changes, they do not start with the next release of RxRaft: add a level instead.</summary>
+/// <summary>A cluster would not start with a release of RxRaft that changes one of these contracts. Add a level instead.</summary>
 public sealed class StoredContractTests
 {
     [Fact]
-    public void Contract_of_locks_never_changes() => Assert.Equal(0x0UL, new LockStateMachine().Contract.GetHash(level: 1));
+    public void Contract_of_locks_never_changes() =>
+        Assert.Equal(4141198022356571775, new LockStateMachine().Contract.GetHash(level: 1));
 }

@@ -1,8 +1,9 @@
 namespace RxRaft.Orleans;
 
-/// <summary>Clusters remember these contracts. If one changes, they do not start with the next release of RxRaft: add a level instead.</summary>
+/// <summary>A cluster would not start with a release of RxRaft that changes one of these contracts. Add a level instead.</summary>
 public sealed class StoredContractTests
 {
     [Fact]
-    public void Contract_of_Orleans_never_changes() => Assert.Equal(0x0UL, new OrleansStateMachine().Contract.GetHash(level: 1));
+    public void Contract_of_Orleans_never_changes() =>
+        Assert.Equal(13538483743990146264, new OrleansStateMachine().Contract.GetHash(level: 1));
 }

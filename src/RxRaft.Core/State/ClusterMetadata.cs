@@ -123,7 +123,7 @@ public sealed record ClusterMetadata(
         if (isReplaced && old!.Hash == contract.Hash) return this;
 
         var recorded = contract with { Replacements = (old?.Replacements ?? 0) + (isReplaced ? 1 : 0) };
-        return this with { Contracts = [.. Contracts.Filter(other => other != old), recorded] };
+        return this with { Contracts = toSeq(Contracts).Filter(other => other != old).Add(recorded).ToValueList() };
     }
 
     /// <summary>Whether this pause has not ended. Unlike <see cref="Enum.HasFlag"/>, it never allocates.</summary>

@@ -196,7 +196,8 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     internal virtual (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
         // A command may have been on its way when the level rose.
-        if (context.FeatureLevel >= Contract.FirstValueRemoval && GetDeclaredLevels(command).FindRemoval(context.FeatureLevel) is { } problem)
+        var level = context.FeatureLevel;
+        if (level >= Contract.FirstValueRemoval && GetDeclaredLevels(command).FindRemoval(level) is { } problem)
             throw new NotSupportedException(problem);
 
         return commands[command.GetType()].Apply(this, state, command, context);

@@ -41,7 +41,8 @@ public abstract class RaftStateMachine
     public virtual bool AllowsMutableTypes => false;
 
     /// <summary>
-    /// The highest feature level that this program supports, inclusive. By default the highest in a <see cref="FeatureLevelAttribute"/>, or 1.
+    /// The highest feature level that this program supports, inclusive.
+    /// By default the highest in a <see cref="FeatureLevelAttribute"/>, or else <see cref="MinFeatureLevel"/>.
     /// </summary>
     /// <remarks>
     /// Override it for a changed rule, and keep the old rule for lower values of <see cref="ApplyContext.FeatureLevel"/>. The cluster
@@ -61,8 +62,8 @@ public abstract class RaftStateMachine
     /// the highest level that removes a member, because an older client would still rely on that member.
     /// </summary>
     /// <remarks>
-    /// Requests of older clients are rejected with <see cref="RejectionCause.ClientTooOld"/>. Otherwise such a client skips new members, and
-    /// gets an error for a new value of an enum, derived type or command. Raise it if a serializer of your own gives no such error.
+    /// Requests of older clients are rejected with <see cref="RejectionCause.ClientTooOld"/>. Otherwise such a client skips new members,
+    /// and gets an error for a new enum value, derived type or command. Raise it if a serializer of your own gives no such error.
     /// </remarks>
     public virtual int MinClientFeatureLevel => Math.Max(MinFeatureLevel, Contract.LastMemberRemoval);
 

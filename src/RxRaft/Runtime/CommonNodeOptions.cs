@@ -43,7 +43,7 @@ public abstract record CommonNodeOptions
     /// </summary>
     /// <remarks>
     /// Use it where no <see cref="FeatureLevelAttribute"/> can be added, as for a type of another library. You are then responsible that
-    /// both releases can read the data of each other. A code accepts only one difference, so it can stay in the configuration.
+    /// each release can read the data of the other. A code accepts only one difference, so it can stay in the configuration.
     /// When all members have the new contract, the cluster records it. A single node in Development accepts every difference.
     /// </remarks>
     public string? AcceptContract { get; set; }

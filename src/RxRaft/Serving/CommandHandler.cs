@@ -99,7 +99,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
     }
 
     /// <summary>Only a command that this node can read may enter the log. Otherwise all nodes would stop applying.</summary>
-    /// <remarks>The client's level counts, too. With a serializer of the application, an old node may not see that a value is new.</remarks>
+    /// <remarks>The client's level counts, too. In a format other than JSON, an old node may not see that a value is new.</remarks>
     private Either<Rejected, PreparedCommand> Prepare(Command command, RequestScope scope)
     {
         if (command.FeatureLevel > node.StateMachine.MaxFeatureLevel) return new PreparedCommand(Bytes: default, command.FeatureLevel);

@@ -54,7 +54,7 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
 
     /// <summary>Writes a snapshot. <see cref="VerifyState"/> must follow.</summary>
     /// <returns>The stored results that were left out, because they would not be restored.</returns>
-    /// <exception cref="SerializationLossException">The state uses something of a higher level, which the last release cannot read.</exception>
+    /// <exception cref="SerializationLossException">The state uses something of a higher level, so a rollback would fail.</exception>
     public Option<DroppedResults> Write(ReplicatedState<TState, RaftResult> state, IBufferWriter<byte> writer)
     {
         var level = Math.Max(state.FeatureLevel, stateMachine.MinFeatureLevel);

@@ -113,7 +113,7 @@ internal static class StateMachineValidation
                     $"{part.Source} exists at no feature level: Added must be at least 1, and Removed above it", nameof(stateMachine));
             if (part.HighestLevel > max)
                 throw new ArgumentException(
-                    $"{part.Source} has the feature level {part.HighestLevel}, but MaxFeatureLevel is {max}: raise it, or delete the override",
+                    $"{part.Source} has level {part.HighestLevel}, but MaxFeatureLevel is {max}: raise it, or delete the override",
                     nameof(stateMachine));
         }
     }

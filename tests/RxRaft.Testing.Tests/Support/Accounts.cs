@@ -42,7 +42,8 @@ internal sealed class NewAccount(bool declaresReset = true, int minLevel = 1)
 
     public override int MaxFeatureLevel => 2;
 
-    public override int GetFeatureLevel(Command command) => (declaresReset && command is Reset) || command is Deposit { Note: not null } ? 2 : 1;
+    public override int GetFeatureLevel(Command command) =>
+        (declaresReset && command is Reset) || command is Deposit { Note: not null } ? 2 : 1;
 
     public override (State State, long Result) Apply(State state, Command command, ApplyContext context) => command switch
     {

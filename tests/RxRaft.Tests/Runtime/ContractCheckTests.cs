@@ -116,7 +116,8 @@ public sealed class ContractCheckTests
     private static DelegateStateMachine<Audited, int> Audit(Func<Audited, int, Audited> apply, ImmutableList<string>? initial = null) =>
         new(() => new(0, initial), apply) { Upgrade = state => state with { Audit = [] } };
 
-    private string GetRefusal(RaftStateMachine program) => Assert.Throws<InvalidOperationException>(() => cluster.StartAll(program)).Message;
+    private string GetRefusal(RaftStateMachine program) =>
+        Assert.Throws<InvalidOperationException>(() => cluster.StartAll(program)).Message;
 
     private string GetCode(RaftStateMachine program) => Regex.Match(GetRefusal(program), @"AcceptContract=(\w+)").Groups[1].Value;
 

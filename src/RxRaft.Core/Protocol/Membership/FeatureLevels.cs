@@ -121,7 +121,8 @@ internal static class FeatureLevels
         if (level < metadata.GetFeatureLevel(name) || !FindOtherContracts(state, name, level).IsEmpty) return metadata;
 
         var raised = metadata.RaiseLevel(name, level);
-        return state.Identity.Contracts.Find(own => own.StateMachine == name && own.FeatureLevel == level).Match(raised.WithContract, raised);
+        var contract = state.Identity.Contracts.Find(own => own.StateMachine == name && own.FeatureLevel == level);
+        return contract.Match(raised.WithContract, raised);
     }
 
     /// <summary>Returns the highest level of a state machine that all members support, or the lowest if it is held; 0 for none.</summary>

@@ -16,9 +16,9 @@ internal static class UpgradeText
         var lacking = FeatureLevels.FindMembers(state, node => node.FindMachine(name) is null);
         var oldest = FeatureLevels.FindOldestMembers(state);
         var failed = FeatureLevels.FindFailedDryRuns(state).Filter(oldest.Contains);
-        var level = state.Identity.Info.GetMaxFeatureLevel(name);
+        var otherContract = FindContractObstacle(state, name, state.Identity.Info.GetMaxFeatureLevel(name));
         var obstacle = lacking.IsEmpty
-            ? FindObstacle(failed, FeatureLevels.FindHoldingMembers(state).Filter(oldest.Contains)) | FindContractObstacle(state, name, level)
+            ? FindObstacle(failed, FeatureLevels.FindHoldingMembers(state).Filter(oldest.Contains)) | otherContract
             : $"not active, because it is missing at {TextFormat.Nodes(lacking)}: add it to every node";
         return obstacle.Case is string problem
             ? new RequestOutcome.Rejected(RejectionCause.StateMachineNotActive, $"{StateMachineLevel.Describe(name)} is {problem}")

@@ -61,7 +61,7 @@ internal sealed class ContractComparison(int level)
     private IEnumerable<string> ComparePart(ContractPart recorded, ContractPart own, string path, string owner)
     {
         if (!own.ExistsAt(level))
-            return [TextFormat.Invariant($"{owner} exists at level {level}: its [FeatureLevel] can only remove it at {level + 1} or later")];
+            return [TextFormat.Invariant($"{owner} exists at level {level}: its [FeatureLevel] must include that level")];
         if (recorded.Type?.Kind != own.Type?.Kind)
             return
             [
@@ -74,5 +74,6 @@ internal sealed class ContractComparison(int level)
             $"{owner} was {DescribeDefault(recorded)}, and is now {DescribeDefault(own)}: restore its default and its attributes");
     }
 
-    private static string DescribeDefault(ContractPart part) => part.Default is null ? "always written" : $"left out if it is {part.Default}";
+    private static string DescribeDefault(ContractPart part) =>
+        part.Default is null ? "always written" : $"left out if it is {part.Default}";
 }

@@ -73,7 +73,8 @@ internal sealed class ContractReader
         return items switch
         {
             [var item] => (CreateCollection(info, isMap: false), () => [new("item", Get(item, numbers))]),
-            [var name, var value] => (CreateCollection(info, isMap: true), () => [new("key", Get(name)), new("value", Get(value, numbers))]),
+            [var name, var value] =>
+                (CreateCollection(info, isMap: true), () => [new("key", Get(name)), new("value", Get(value, numbers))]),
             _ => (CreateScalar(info, numbers), () => []),
         };
     }
@@ -145,7 +146,8 @@ internal sealed class ContractReader
 
     private IEnumerable<ContractPart> ReadCases(ICaseConverter union)
     {
-        if (ResultConverters.Contains(union)) return union.Cases.Select(side => new ContractPart(options.ConvertName(side.Name), Get(side.Type)));
+        if (ResultConverters.Contains(union))
+            return union.Cases.Select(side => new ContractPart(options.ConvertName(side.Name), Get(side.Type)));
 
         var cases = union.Cases.Select(one => CreateCase(one.Name, one.Type));
         if (union is not ErrorConverter) return cases;

@@ -79,7 +79,7 @@ internal sealed class ContractType(ContractForm form, string kind)
     /// <summary>Sorted by their names, so that the order of the declarations does not count.</summary>
     public IReadOnlyList<ContractPart> Parts { get; set => field = [.. value.OrderBy(part => part.Name, StringComparer.Ordinal)]; } = [];
 
-    /// <summary>The member that names a derived type; null without any. The part of such a type has a name like <c>$type=card</c>.</summary>
+    /// <summary>The member that names a derived type; null without any. The part of such a type is named like <c>$type=card</c>.</summary>
     public string? Discriminator { get; init; }
 
     /// <summary>The highest level that it or any type in it declares.</summary>
@@ -91,7 +91,8 @@ internal sealed class ContractType(ContractForm form, string kind)
     public ContractType Pair =>
         field ??= new(ContractForm.Object, "object") { Parts = [new("Item1", Parts[0].Type), new("Item2", Parts[1].Type)] };
 
-    private ILookup<ulong, ContractPart> ByNameHash => field ??= Parts.ToLookup(part => StableHash.Compute(Encoding.UTF8.GetBytes(part.Name)));
+    private ILookup<ulong, ContractPart> ByNameHash =>
+        field ??= Parts.ToLookup(part => StableHash.Compute(Encoding.UTF8.GetBytes(part.Name)));
 
     public IEnumerable<ContractPart> GetParts(int level) => Parts.Where(part => part.ExistsAt(level));
 

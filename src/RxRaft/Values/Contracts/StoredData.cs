@@ -66,8 +66,8 @@ internal sealed class StoredData : IBufferWriter<byte>
     /// <summary>Returns a sentence with a remedy if the value uses something that is added above a level; otherwise null.</summary>
     public string? DescribeEarlyUse(int activeLevel) => AddedPart is { Levels.Added: var added } part && added > activeLevel
         ? TextFormat.Invariant($"{part.Source} is added at feature level {added}, but is used at level {activeLevel}: ")
-            + TextFormat.Invariant($"{(part.IsMember ? $"leave it {part.Default} unless" : "use it only if")} context.FeatureLevel >= {added}")
-            + ", and not in InitialState"
+            + (part.IsMember ? $"give it another value than {part.Default}" : "use it")
+            + TextFormat.Invariant($" only if context.FeatureLevel >= {added}, and not in InitialState")
         : null;
 
     /// <summary>Returns a sentence with a remedy if the value uses something that is removed at a level or below; otherwise null.</summary>
@@ -236,8 +236,14 @@ internal sealed class StoredData : IBufferWriter<byte>
         /// <summary>The hash of the name of the member that is being read; null in an array.</summary>
         public ulong? Name;
 
-        /// <summary>Of that member: whether it is removed, whether its absence has a meaning, and whether it names a derived type.</summary>
-        public bool IsRemoved, HasDefault, NamesType;
+        /// <summary>Whether that member no longer counts.</summary>
+        public bool IsRemoved;
+
+        /// <summary>Whether that member is left out at a default, so that a null differs from its absence.</summary>
+        public bool HasDefault;
+
+        /// <summary>Whether the value of that member names a derived type.</summary>
+        public bool NamesType;
 
         public bool IsOrdered;
 

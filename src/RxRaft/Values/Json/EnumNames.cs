@@ -113,7 +113,7 @@ internal sealed class EnumNames : JsonConverter<object>
 
     /// <summary>Offers the converters for all enums that have none of the application.</summary>
     /// <param name="others">The converters of the application.</param>
-    /// <remarks>It takes nullable enums too, because a generated contract needs a converter of exactly the enum to make one for them.</remarks>
+    /// <remarks>It takes nullable enums too, because a generated contract cannot wrap a converter of <c>object</c>.</remarks>
     public sealed class Factory(JsonConverter[] others) : JsonConverterFactory
     {
         public override bool CanConvert(Type typeToConvert) => WithoutNull(typeToConvert) is { IsEnum: true } type

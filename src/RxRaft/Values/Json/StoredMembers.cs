@@ -79,10 +79,13 @@ internal static class StoredMembers
 
         if (isOmitted || GetLevels(property) != FeatureLevelAttribute.Always) property.IsRequired = false;
         else if (property.ShouldSerialize is null && !MayBeLost(contract, property)) property.IsRequired |= IsRequiredParameter(property);
-        if (property.IsRequired) property.Set ??= static (_, _) => { };     // System.Text.Json demands it, although it calls the constructor
+        if (property.IsRequired) property.Set ??= static (_, _) => { };     // it is demanded, although the constructor is called
+
+        // Annotations are no part of a contract, so another release may write null. Only writing respects them.
+        if (GetZero(property) is null) property.IsSetNullable = true;
     }
 
-    /// <remarks><see cref="JsonSerializerOptions.RespectRequiredConstructorParameters"/> would also demand those that may be null.</remarks>
+    /// <remarks><see cref="JsonSerializerOptions.RespectRequiredConstructorParameters"/> would also demand nullable ones.</remarks>
     private static bool IsRequiredParameter(JsonPropertyInfo property) =>
         property.AssociatedParameter is { HasDefaultValue: false, IsMemberInitializer: false, IsNullable: false }
         && !ValueShape.IsOneOf(property.PropertyType, typeof(Option<>));
@@ -142,6 +145,7 @@ internal static class StoredMembers
             .SelectMany(constructor => constructor.GetParameters())
             .Where(parameter => member.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase))
             .Append(property.AssociatedParameter?.AttributeProvider as ParameterInfo);
-        return member.GetCustomAttribute<T>() ?? parameters.Select(parameter => parameter?.GetCustomAttribute<T>()).OfType<T>().FirstOrDefault();
+        return member.GetCustomAttribute<T>()
+            ?? parameters.Select(parameter => parameter?.GetCustomAttribute<T>()).OfType<T>().FirstOrDefault();
     }
 }

@@ -29,7 +29,8 @@ public sealed class ContractTests
         AssertSame<ImmutableDictionary<int, ImmutableList<int>>, ImmutableSortedDictionary<int, Seq<int>>>();
 
     [Fact]
-    public void Values_of_an_enum_of_dotnet_are_not_listed() => Assert.DoesNotContain("Monday", Of<DayOfWeek>().ToJson(1), StringComparison.Ordinal);
+    public void Values_of_an_enum_of_dotnet_are_not_listed() =>
+        Assert.DoesNotContain("Monday", Of<DayOfWeek>().ToJson(1), StringComparison.Ordinal);
 
     [Fact]
     public void Removed_member_counts_only_below_its_level()

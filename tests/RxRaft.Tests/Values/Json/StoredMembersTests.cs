@@ -54,6 +54,15 @@ public sealed class StoredMembersTests
     }
 
     [Fact]
+    public void Options_that_respect_nullable_annotations_refuse_null_only_when_it_is_written()
+    {
+        var serializer = new SystemTextJsonSerializer<Named>(JsonSerializerOptions.Strict);
+
+        Assert.Throws<JsonException>(() => serializer.ToBytes(new(null!)));
+        Assert.Null(serializer.Deserialize("""{"Name":null}"""u8.ToArray()).Name);
+    }
+
+    [Fact]
     public void Unknown_derived_type_is_never_read_as_its_base_type() =>
         Assert.Throws<JsonException>(() => Read<Payment>("""{"$type":"voucher"}"""));
 
