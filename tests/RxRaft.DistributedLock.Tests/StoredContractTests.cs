@@ -5,5 +5,5 @@ public sealed class StoredContractTests
 {
     [Fact]
     public void Contract_of_locks_never_changes() =>
-        Assert.Equal(4141198022356571775, new LockStateMachine().Contract.GetHash(level: 1));
+        Assert.Equal(4141198022356571775UL, new LockStateMachine().Contract.GetHash(level: 1));
 }

@@ -34,6 +34,6 @@ internal sealed class ContractCheck(RaftNodeOptions options)
             TextFormat.Invariant($"{options.Id} cannot run this release: the stored data of {machine.GetType().Name} has changed ")
             + TextFormat.Invariant($"without a new feature level, and the cluster is at level {level}. ")
             + $"{differences}. No data was changed, so the previous release starts again. "
-            + $"If each release can read the data of the other, you can accept the difference with {nameof(options.AcceptContract)}={code}");
+            + $"If each release can read the data of the other, accept the difference with {nameof(options.AcceptContract)}={code}");
     }
 }

@@ -91,13 +91,12 @@ public sealed class ClientVersionTests : IAsyncLifetime
 
         await AssertRejected(RejectionCause.QueryFailed, client.ReadAsync(OldShop.List));
         await AssertRejected(RejectionCause.QueryFailed, client.States.FirstAsync().ToTask());
-        var lost = await Assert.ThrowsAsync<ResultLostException>(() => client.ProposeAsync(new((OldShop.Kind)NewShop.Kind.MoveToCellar)));
+        var lost = await Assert.ThrowsAsync<ResultLostException>(() => client.ProposeAsync(new()));
 
         Assert.Contains("MaxFeatureLevel is 1", lost.Message, StringComparison.Ordinal);
         Assert.Equal(2, (await cluster.Connect(new NewShop()).ReadStateAsync()).Count);
     }
 
-    /// <summary>An old node can read the new value of the enum, and would apply it as an old command.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -305,7 +305,7 @@ public sealed class RemoteFeedTests
         var start = await client.ObserveFeed().FirstAsync();
 
         await writer.ProposeAsync(new(Note: "new"));
-        await writer.ProposeAsync(new(NewShop.Kind.MoveToCellar));
+        await writer.ProposeAsync(new(Note: "cellar"));
 
         var applied = await client.ObserveFeed(start.Position)
             .OfType<FeedItem<OldShop.Stock>.Applied>().Take(2).ToList();

@@ -31,7 +31,7 @@ internal sealed class NewShop(int minLevel = 1, int minClientLevel = 1) : PlainS
 {
     public static readonly RaftQuery<Stock, Stock[]> List = new("list", stock => [stock]);
 
-    public enum Kind { Buy, MoveToCellar }
+    public enum Kind { [FeatureLevel(Added = 2)] MoveToCellar, Buy }
 
     public override Stock InitialState => new(0, new Aisle());
 
@@ -39,25 +39,25 @@ internal sealed class NewShop(int minLevel = 1, int minClientLevel = 1) : PlainS
 
     public override int MinClientFeatureLevel => minClientLevel;
 
-    public override int MaxFeatureLevel => 2;
-
     public override int GetFeatureLevel(Order order) => order is { Kind: Kind.Buy, Note: null } ? 1 : 2;
 
     public override (Stock State, Stock Result) Apply(Stock stock, Order order, ApplyContext context)
     {
         var next = stock with { Count = stock.Count + 1 };
-        if (context.FeatureLevel >= 2) next = next with { Note = "new", Place = order.Kind == Kind.Buy ? new Aisle(Row: 1) : new Cellar() };
+        var isInCellar = order is { Kind: Kind.MoveToCellar } or { Note: "cellar" } || stock.Place is Cellar;
+        if (context.FeatureLevel >= 2) next = next with { Note = "new", Place = isInCellar ? new Cellar() : new Aisle(Row: 1) };
         return (next, next);
     }
 
-    public sealed record Order(Kind Kind = Kind.Buy, string? Note = null);
+    public sealed record Order(Kind Kind = Kind.Buy, [FeatureLevel(Added = 2)] string? Note = null);
 
-    public sealed record Stock(int Count, Place Place, string? Note = null);
+    public sealed record Stock(int Count, Place Place, [FeatureLevel(Added = 2)] string? Note = null);
 
     [JsonDerivedType(typeof(Aisle), "aisle"), JsonDerivedType(typeof(Cellar), "cellar")]
     public abstract record Place;
 
-    public sealed record Aisle(int? Row = null) : Place;
+    public sealed record Aisle([FeatureLevel(Added = 2)] int? Row = null) : Place;
 
+    [FeatureLevel(Added = 2)]
     public sealed record Cellar : Place;
 }

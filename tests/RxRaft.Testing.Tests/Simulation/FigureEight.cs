@@ -24,7 +24,7 @@ internal sealed class FigureEight : IDisposable
     public FigureEight(ulong seed, Func<NodeState, Input, Transition> step)
     {
         this.step = step;
-        Cluster = new SimulatedCluster(SimulatedClusterOptions.Create(5, seed).WithStateMachine(ListStateMachine.Instance) with
+        Cluster = new SimulatedCluster(SimulatedClusterOptions.Create(5, seed).WithStateMachine(KeyValueStateMachine.Instance) with
         {
             Step = Step,
             Network = NetworkFaults.None with { MinLatency = Latency, MaxLatency = Latency },
