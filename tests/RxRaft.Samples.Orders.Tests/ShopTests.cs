@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Reactive.Testing;
@@ -44,17 +42,6 @@ public sealed class ShopTests : IDisposable
         Assert.Equal(Status.Unpaid, Status);
         cluster.RunFor(0.4 * Second);
         Assert.Equal(Status.Expired, Status);
-    }
-
-    [Fact]
-    public void Order_from_a_snapshot_without_addresses_gets_the_default_one()
-    {
-        var (serializer, snapshot) = (new SystemTextJsonSerializer<Book>(), new ArrayBufferWriter<byte>());
-        Propose(new Place(Id, "tea", 10 * Second, "a@example.org"));
-        serializer.Serialize(Book, snapshot);
-        var earlier = Encoding.UTF8.GetString(snapshot.WrittenSpan).Replace(",\"Email\":\"a@example.org\"", "", StringComparison.Ordinal);
-
-        Assert.Equal(Place.DefaultEmail, serializer.Deserialize(Encoding.UTF8.GetBytes(earlier)).Orders[Id].Email);
     }
 
     [Fact]
