@@ -9,7 +9,7 @@ internal sealed class ContractCheck(RaftNodeOptions options)
     private IReadOnlyList<RecordedContract>? lastChecked;
 
     /// <summary>Checks the state machines of the node against the latest configuration. It is quick if that has not changed.</summary>
-    /// <exception cref="InvalidOperationException">One has another contract. The message names the members and the remedies.</exception>
+    /// <exception cref="OtherContractException">One has another contract. The message names the members and the remedies.</exception>
     public void Require(ClusterConfiguration configuration)
     {
         var contracts = configuration.Metadata.Contracts;
@@ -30,10 +30,13 @@ internal sealed class ContractCheck(RaftNodeOptions options)
         if (hash == recorded.Hash || options.AcceptContract?.Contains(code, StringComparison.OrdinalIgnoreCase) == true) return;
         if (machine.Contract.DescribeDifferences(recorded.Json, level) is not { } differences) return;
 
-        throw new InvalidOperationException(
+        throw new OtherContractException(
             TextFormat.Invariant($"{options.Id} cannot run this release: the stored data of {machine.GetType().Name} has changed ")
             + TextFormat.Invariant($"without a new feature level, and the cluster is at level {level}. ")
             + $"{differences}. No data was changed, so the previous release starts again. "
             + $"If each release can read the data of the other, accept the difference with {nameof(options.AcceptContract)}={code}");
     }
 }
+
+/// <summary>A program has another contract than its cluster. A node that halts with it has no defect.</summary>
+internal sealed class OtherContractException(string message) : InvalidOperationException(message);
