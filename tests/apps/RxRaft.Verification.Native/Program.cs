@@ -10,9 +10,14 @@ namespace RxRaft.Verification.Native;
 /// <summary>A node, or with <c>Raft:Addresses</c> a client. It stops when its standard input ends.</summary>
 internal static class Program
 {
-    private static int Main(string[] args)
+    private static async Task<int> Main(string[] args)
     {
-        if (args is ["check"]) return Refusals.Check() + Sizes.Check() + OldData.Check();
+        if (args is ["check"]) return Refusals.Check() + Sizes.Check() + OldData.Check() + await Releases.CheckAsync();
+        if (args is ["contracts"])
+        {
+            Console.WriteLine(Releases.Contracts);
+            return 0;
+        }
 
         var builder = WebApplication.CreateSlimBuilder(args);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddSimpleConsole(format => format.SingleLine = true);
