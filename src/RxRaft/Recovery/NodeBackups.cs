@@ -32,7 +32,14 @@ public static class NodeBackups
     private static async Task<Backup> CreateAsync(RaftNode node, ClusterName cluster, bool allowStale, CancellationToken cancellationToken)
     {
         var deadline = node.Runtime.Clients.CreateDeadline();
-        if (!allowStale) await ReadAsync(node, cancellationToken).ConfigureAwait(false);
+        if (!allowStale)
+        {
+            await ReadAsync(node, cancellationToken).ConfigureAwait(false);
+
+            // The test of a release can check only the commands that the digest covers. The second read waits until the node has it.
+            if (await node.Runtime.TryUpdateDigestAsync(cancellationToken).ConfigureAwait(false))
+                await ReadAsync(node, cancellationToken).ConfigureAwait(false);
+        }
 
         var state = node.State;
         var log   = allowStale ? state.Log : state.Log.TruncateAfter(state.CommitIndex);

@@ -138,6 +138,17 @@ internal sealed class NodeRuntime : IDisposable
         await Threads.StopAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Lets the stored digest cover all applied commands, if that is quick enough for a stop.</summary>
+    /// <returns>Whether a digest was reported. The node's state has it after the next step.</returns>
+    public async Task<bool> TryUpdateDigestAsync(CancellationToken cancellationToken)
+    {
+        if (replayCheck?.CanRecordWithin(Threads.MaxStopDelay) != true) return false;
+
+        var reported = replayCheck.RecordAsync();
+        await reported.WaitAsync(Threads.MaxStopDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reported.IsCompleted;
+    }
+
     /// <summary>Stops the node at once, like a process that is killed.</summary>
     public void Dispose() => StopImmediately(reason: null);
 

@@ -43,6 +43,21 @@ public sealed class NodeBackupsTests
     }
 
     [Fact]
+    public async Task Digest_of_a_backup_covers_the_latest_command()
+    {
+        var cluster = ClusterConfiguration.Of(1);
+        var (transport, storage) = (new InMemoryNetwork(cluster).Connect(new(1)), new InMemoryStorage());
+        await using var node = RaftNode.Start(
+            new() { Id = new(1), InitialConfiguration = cluster, Transport = transport, Storage = storage }, new Counter());
+        await new PlainNode<int, int, int>(node).ProposeAsync(5);
+
+        var bytes = await (await node.CreateBackupAsync(OldCluster.Name)).ToBytes();
+
+        var backup = BackupFile.Read(new MemoryStream(bytes), "b", _ => { });
+        Assert.Equal(backup.Log.LastIndex, backup.ReplayDigest?.LastApplied.Index);
+    }
+
+    [Fact]
     public async Task Blank_node_gives_no_backup()
     {
         await using var node = StartAlone(new InMemoryStorage(), TimeSpan.FromMinutes(1));
