@@ -125,7 +125,8 @@ internal static class ReplicatedState
         var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
         if (level < min || level > max)
             throw new NotSupportedException(TextFormat.Invariant(
-                $"it needs a version of the program that supports feature level {level}; this one supports {min} to {max}"));
+                $"it needs a version of the program that supports feature level {level}; this one supports {min} to {max}")
+                + (level > max ? ". A release that deletes what a level has removed must raise MinFeatureLevel" : ""));
     }
 
     /// <summary>Calls <c>UpgradeState</c> for each level above the first given one, up to the second one, inclusive.</summary>
