@@ -17,7 +17,7 @@ public static class Raft
     /// <param name="address">Where other nodes can reach this one; null if that is unknown.</param>
     /// <param name="maxLibraryLevel">The highest library level of the node. A higher one only imitates a later version.</param>
     /// <param name="stateMachines">All state machines of the node. By default a main one at level 1.</param>
-    /// <param name="contracts">Those of all their levels. By default none, so that the cluster records none.</param>
+    /// <param name="contracts">The contracts of all levels of these state machines. By default the cluster records no contracts.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
         NodeId self, ClusterConfiguration listedMembers, ProtocolOptions settings, PersistentState recovered, ulong startId,

@@ -93,7 +93,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         }
     }
 
-    /// <summary>The same if clients may get it; null before the first entry, and while it is unchecked or known to be wrong.</summary>
+    /// <summary>The latest state that clients may get; null before the first entry, and while it is unchecked or wrong.</summary>
     public (LogIndex Index, TState State)? TrustedState =>
         LatestState is { Index.Value: > 0 } latest && !progress.IsStateUntrusted ? latest : null;
 

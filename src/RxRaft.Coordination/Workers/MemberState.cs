@@ -74,7 +74,7 @@ internal sealed record MemberState(string Value, Guid Holder, int Partitions, Ti
         : MemberStanding.Ready;
 }
 
-/// <summary>Whether a member gets partitions, from the best to the worst. The numbers are stored.</summary>
+/// <summary>Whether a member gets partitions, from the best to the worst. The names are stored.</summary>
 internal enum MemberStanding
 {
     Ready = 0,

@@ -82,7 +82,7 @@ internal sealed record Assignment(int Number, long Token, long FirstToken, WorkH
     public bool IsOffer { get; init; }
 }
 
-/// <summary>The numbers are stored.</summary>
+/// <summary>Why the owner of a partition must release it. The names are stored.</summary>
 internal enum Revocation { Balance = 0, Failure = 1, NewNumber = 2, Drain = 3, NoWork = 4, Operator = 5, Unhealthy = 6, Return = 7 }
 
 internal readonly record struct PartitionReview(TimeSpan Time, int Number) : IComparable<PartitionReview>

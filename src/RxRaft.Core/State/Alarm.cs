@@ -50,18 +50,18 @@ public sealed record AlarmKind(string Name)
 
     /// <summary>This node and the named ones have different states after the same commands, so they answer reads differently.</summary>
     /// <remarks>
-    /// The causes are a rule that has changed without a feature level, another version of the .NET runtime, an <c>Apply</c> that is not
-    /// deterministic, and a serializer that loses data. A node whose stored data differs from that of a majority of the voters also stops
-    /// applying: follow its alarm <c>ApplyStopped</c>. Otherwise correct the cause, and find the right state by reading it. Make a node
-    /// with that state the leader, and run <c>rxraft snapshot</c> with its <c>--url</c>. Then replace the others like lost disks, one at
-    /// a time. The alarm ends at the first check at which the nodes agree.
+    /// Look for a rule that has changed without a feature level, different versions of the .NET runtime, an <c>Apply</c> that is not
+    /// deterministic, or a serializer that loses data. A node whose stored data differs from that of a majority of the voters also stops
+    /// applying: follow the steps for its alarm <c>ApplyStopped</c>. Otherwise correct the cause, and read the states to find the right
+    /// one. Make a node with that state the leader, and run <c>rxraft snapshot</c> with its <c>--url</c>. Then replace the others like
+    /// lost disks, one at a time. The alarm ends at the first check at which the nodes agree.
     /// </remarks>
     public static readonly AlarmKind StateDiverged = new(nameof(StateDiverged));
 
     /// <summary>
     /// The program is too old for the named entry or snapshot, cannot read it, has run out of memory, or has failed a check of its
-    /// determinism. Or its data differs from that before its restart, or from that of a majority of the voters. The node still votes and
-    /// replicates, but it rejects requests, and its log grows.
+    /// determinism. Or the node's data differs from what it had before its restart, or from the data of a majority of the voters. The node
+    /// still votes and replicates, but it rejects requests, and its log grows.
     /// </summary>
     /// <remarks>
     /// Restart the node with more memory, or with a program that is corrected as the message says. If its data differs, restart it with

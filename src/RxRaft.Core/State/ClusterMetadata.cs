@@ -35,7 +35,7 @@ public sealed record ClusterMetadata(
     public IReadOnlyList<StateMachineLevel> StateMachines { get; init => field = value.ToValueList(); } =
         ValueList<StateMachineLevel>.Empty;
 
-    /// <summary>The contract of each active state machine at its level. A program with another one must not run.</summary>
+    /// <summary>The contract of each active state machine at its level. A program with a different contract must not run.</summary>
     public IReadOnlyList<RecordedContract> Contracts { get; init => field = value.ToValueList(); } = ValueList<RecordedContract>.Empty;
 
     /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
@@ -69,7 +69,7 @@ public sealed record ClusterMetadata(
         + Addresses.Fold(0, static (size, _, address) => size + 16 + address.Length)
         + AddressChanges.Fold(0, static (size, _, change) => size + 16 + change.Previous.Length + change.Announced.Length);
 
-    /// <summary>How often any state machine has got a higher level or another contract. It grows with each upgrade.</summary>
+    /// <summary>The number of raised levels and replaced contracts of all state machines. It grows with each upgrade.</summary>
     internal int UpgradeCount
     {
         get
@@ -107,7 +107,7 @@ public sealed record ClusterMetadata(
         return this with { StateMachines = machines };
     }
 
-    /// <summary>Returns the contract of a state machine; null if it is not active. It allocates nothing.</summary>
+    /// <summary>Returns the contract of a state machine; null if none is recorded. It allocates nothing.</summary>
     internal RecordedContract? FindContract(string name)
     {
         for (var i = 0; i < Contracts.Count; i++)

@@ -69,7 +69,7 @@ public abstract record Role
     /// <param name="IsConfirmed">Whether a quorum has answered any round of this term.</param>
     /// <param name="HeartbeatDeadline">When the next heartbeats are due.</param>
     /// <param name="TermStartIndex">
-    /// The index of the first entry of this term, a no-op. Until it is committed, the leader's commit index may be too low (§6.4).
+    /// The index of the first entry of this term, usually a no-op. Until it is committed, the commit index may be too low (§6.4).
     /// </param>
     /// <param name="Requests">The pending requests of clients and operators.</param>
     public sealed record Leader(

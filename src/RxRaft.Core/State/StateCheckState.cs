@@ -16,12 +16,12 @@ public sealed record StateCheckState(
     /// <summary>When the node last learned that a member has started, joined or installed a snapshot.</summary>
     public Option<MonotonicTime> LastMemberStart { get; init; }
 
-    /// <summary>How long the node's latest digest took.</summary>
+    /// <summary>The time that the node needed to compute its latest digest.</summary>
     public TimeSpan DigestDuration { get; init; }
 
     /// <summary>Whether the node's state is proved to differ from that of a majority of the voters.</summary>
     public bool IsOutvoted { get; init; }
 
-    /// <summary>The index of the last snapshot from a leader. It has replaced the node's earlier states.</summary>
+    /// <summary>The last index in the latest snapshot from a leader. The node's digests up to it describe a replaced state.</summary>
     public LogIndex InstalledIndex { get; init; }
 }

@@ -1,6 +1,6 @@
 namespace RxRaft.Protocol;
 
-/// <summary>What a node has computed from its log. Other nodes, and a replay after a restart, must arrive at the same states.</summary>
+/// <summary>The digests of a node's states after one entry. Other nodes, and a replay after a restart, must reach these states.</summary>
 /// <param name="LastApplied">The entry after which the states were read.</param>
 /// <param name="StateMachines">At most one digest for each active state machine.</param>
 [Experimental("RXRAFT001")]
@@ -24,10 +24,10 @@ public sealed record StateDigest(LogPosition LastApplied, Seq<StateMachineDigest
 
 /// <summary>The digests of one state.</summary>
 /// <param name="StateMachine">The name of the state machine.</param>
-/// <param name="Contract">Of the stored names and types of the state. Digests of different contracts cannot be compared.</param>
-/// <param name="Schema">Of the C# declarations of its types.</param>
-/// <param name="Value">Of its objects. Comparable only between programs with the same <paramref name="Schema"/>.</param>
-/// <param name="Data">Of what its serializer writes.</param>
+/// <param name="Contract">A hash of the state's stored names and types. Digests of different contracts cannot be compared.</param>
+/// <param name="Schema">A hash of the C# declarations of the state's types.</param>
+/// <param name="Value">A hash of the state's objects. It is comparable only between states with the same <paramref name="Schema"/>.</param>
+/// <param name="Data">A hash of the stored data, which is what the state's serializer writes.</param>
 [Experimental("RXRAFT001")]
 public sealed record StateMachineDigest(string StateMachine, ulong Contract, ulong Schema, ulong Value, ulong Data)
 {
@@ -49,10 +49,10 @@ public sealed record StateMachineDigest(string StateMachine, ulong Contract, ulo
     }
 }
 
-/// <summary>What the digests of two states show.</summary>
+/// <summary>The result of comparing the digests of two states.</summary>
 internal enum DigestComparison
 {
-    /// <summary>Nothing, because a change of the contract was accepted on purpose.</summary>
+    /// <summary>The contracts differ, because a change was accepted on purpose.</summary>
     NotComparable,
 
     Same,

@@ -12,7 +12,7 @@ public sealed record StateMachineSupport(string Name, int MinFeatureLevel, int M
     /// <summary>Whether the node has needed the state machine since its start, and found it inactive. The leader activates it.</summary>
     public bool IsRequested { get; init; }
 
-    /// <summary>The <see cref="RecordedContract.Hash"/> of each supported level, from the lowest one; empty if they are unknown.</summary>
+    /// <summary>The <see cref="RecordedContract.Hash"/> of each supported level, in ascending order; empty if they are unknown.</summary>
     public IReadOnlyList<ulong> ContractHashes { get; init => field = value.ToValueList(); } = ValueList<ulong>.Empty;
 
     /// <summary>Returns the hash of a level's contract; null if it is unknown.</summary>

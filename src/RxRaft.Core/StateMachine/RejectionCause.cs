@@ -34,7 +34,10 @@ public enum RejectionCause
     /// <summary>The request is only for a cluster without a leader.</summary>
     LeaderExists = 9,
 
-    /// <summary>The command or its client needs a feature level that is not active, or a new voter lacks the active one.</summary>
+    /// <summary>
+    /// The command or its client needs a feature level that is not active, the command uses something that an active level has removed,
+    /// or a new voter lacks the active level.
+    /// </summary>
     UnsupportedFeatureLevel = 10,
 
     /// <summary>The leader, or a follower that its quorum needs, is short of disk space.</summary>

@@ -181,7 +181,7 @@ public abstract record Input
     /// <param name="Digest">The digest. A state machine that has applied several such entries may skip all but the last.</param>
     public sealed record DigestComputed(StateDigest Digest) : Input
     {
-        /// <summary>How long that took.</summary>
+        /// <summary>The time that the computation took.</summary>
         public TimeSpan Duration { get; init; }
     }
 

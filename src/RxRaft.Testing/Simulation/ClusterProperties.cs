@@ -57,7 +57,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
                 CheckDurableBeforeSent(cluster.GetState(from), to, message, cluster.GetDurableState(from));
                 break;
 
-            case SimulationEvent.Halted { At: var at, Node: var node, Cause: not OtherContractException and var cause }:
+            case SimulationEvent.Halted { At: var at, Node: var node, Cause: not ContractMismatchException and var cause }:
                 Record(new($"Node {node}'s own invariant", cause.Message, at, cluster.Seed, cause));
                 break;
         }

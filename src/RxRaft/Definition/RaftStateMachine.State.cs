@@ -195,7 +195,7 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// <summary>Applies a command whose type of result is not known, as a node does.</summary>
     internal virtual (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
-        // A command may have been on its way when the level rose.
+        // A command may have been proposed before the level rose, and be applied after it.
         var level = context.FeatureLevel;
         if (level >= Contract.FirstValueRemoval && GetDeclaredLevels(command).FindRemoval(level) is { } problem)
             throw new NotSupportedException(problem);

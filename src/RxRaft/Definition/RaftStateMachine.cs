@@ -41,8 +41,8 @@ public abstract class RaftStateMachine
     public virtual bool AllowsMutableTypes => false;
 
     /// <summary>
-    /// The highest feature level that this program supports, inclusive.
-    /// By default the highest in a <see cref="FeatureLevelAttribute"/>, or else <see cref="MinFeatureLevel"/>.
+    /// The highest feature level that this program supports, inclusive. By default the highest level that any
+    /// <see cref="FeatureLevelAttribute"/> names, and at least <see cref="MinFeatureLevel"/>.
     /// </summary>
     /// <remarks>
     /// Override it for a changed rule, and keep the old rule for lower values of <see cref="ApplyContext.FeatureLevel"/>. The cluster
@@ -58,12 +58,13 @@ public abstract class RaftStateMachine
     public virtual int MinFeatureLevel => 1;
 
     /// <summary>
-    /// The <see cref="MaxFeatureLevel"/> that remote clients need once this level is active. By default <see cref="MinFeatureLevel"/>, or
-    /// the highest level that removes a member, because an older client would still rely on that member.
+    /// The <see cref="MaxFeatureLevel"/> that remote clients need once this level is active. By default the highest level that removes a
+    /// member, because an older client would still rely on that member, and at least <see cref="MinFeatureLevel"/>.
     /// </summary>
     /// <remarks>
-    /// Requests of older clients are rejected with <see cref="RejectionCause.ClientTooOld"/>. Otherwise such a client skips new members,
-    /// and gets an error for a new enum value, derived type or command. Raise it if a serializer of your own gives no such error.
+    /// Requests of clients below this level are rejected with <see cref="RejectionCause.ClientTooOld"/>. An old client that is still
+    /// accepted skips new members, and gets an error for a new enum value, derived type or command. Raise this level if a serializer of
+    /// your own gives no such error.
     /// </remarks>
     public virtual int MinClientFeatureLevel => Math.Max(MinFeatureLevel, Contract.LastMemberRemoval);
 

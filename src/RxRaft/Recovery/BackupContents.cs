@@ -10,8 +10,8 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
 {
     private const int BatchBytes = 64 << 10;
 
-    /// <summary>What the node had computed from this log, so that a later release can check its replay; null if there is none.</summary>
-    /// <remarks>It is that of an entry after the snapshot, but not always of the last one.</remarks>
+    /// <summary>The node's digest of its states, with which a later release checks its replay; null if there is none.</summary>
+    /// <remarks>It belongs to an entry after the snapshot, but not always to the last entry.</remarks>
     public StateDigest? ReplayDigest
     {
         get;

@@ -36,7 +36,7 @@ public static class NodeBackups
         {
             await ReadAsync(node, cancellationToken).ConfigureAwait(false);
 
-            // The test of a release can check only the commands that the digest covers. The second read waits until the node has it.
+            // UpgradeTest can check only the commands that the digest covers. The second read waits until the digest is stored.
             if (await node.Runtime.TryUpdateDigestAsync(cancellationToken).ConfigureAwait(false))
                 await ReadAsync(node, cancellationToken).ConfigureAwait(false);
         }

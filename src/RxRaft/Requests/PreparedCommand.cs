@@ -30,7 +30,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         return new(bytes, level) { Removed = removed, IsEssential = stateMachine.IsEssential(command) };
     }
 
-    /// <summary>Returns the levels of a command, according to the program that has created or read it.</summary>
+    /// <summary>Returns the levels of a command, as the program that has created or read it declares them.</summary>
     /// <exception cref="InvalidOperationException">That program does not support the level.</exception>
     public static CommandLevels GetLevels<TState>(IStateMachine<TState> stateMachine, ICommand<TState> command)
     {

@@ -38,13 +38,13 @@ public abstract record CommonNodeOptions
     public bool? CheckDeterminism { get; set; }
 
     /// <summary>
-    /// Lets the node start although its contract differs from that of the active feature level. The value is the code in the error of the
-    /// start, or several codes with commas between them. By default null: no difference is accepted.
+    /// The code of a contract change that the node accepts without a new feature level, or several codes separated by commas. The error
+    /// of the refused start contains the code. By default null: no change is accepted.
     /// </summary>
     /// <remarks>
-    /// Use it where no <see cref="FeatureLevelAttribute"/> can be added, as for a type of another library. You are then responsible that
-    /// each release can read the data of the other. A code accepts only one difference, so it can stay in the configuration.
-    /// When all members have the new contract, the cluster records it. A single node in Development accepts every difference.
+    /// Use it where you cannot add a <see cref="FeatureLevelAttribute"/>, as for a type of another library. You must then make sure that
+    /// each release can read the data of the other. A code is valid for only one pair of contracts, so it can stay in the configuration.
+    /// When all members have the new contract, the cluster records it. A single node in Development accepts every change.
     /// </remarks>
     public string? AcceptContract { get; set; }
 

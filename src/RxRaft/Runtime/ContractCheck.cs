@@ -2,14 +2,14 @@ using System.Collections.Generic;
 
 namespace RxRaft;
 
-/// <summary>Keeps a program from running in a cluster whose data has other names or types. Not thread-safe.</summary>
+/// <summary>Keeps a program from running in a cluster whose data has different stored names or types. Not thread-safe.</summary>
 /// <remarks>See <see cref="FeatureLevelAttribute"/>. A node that lacks an active level or state machine stops applying instead.</remarks>
 internal sealed class ContractCheck(RaftNodeOptions options)
 {
     private IReadOnlyList<RecordedContract>? lastChecked;
 
-    /// <summary>Checks the state machines of the node against the latest configuration. It is quick if that has not changed.</summary>
-    /// <exception cref="OtherContractException">One has another contract. The message names the members and the remedies.</exception>
+    /// <summary>Checks the state machines of the node against a configuration. It is fast if the contracts are unchanged.</summary>
+    /// <exception cref="ContractMismatchException">A contract differs. The message names the members and the remedies.</exception>
     public void Require(ClusterConfiguration configuration)
     {
         var contracts = configuration.Metadata.Contracts;
@@ -30,7 +30,7 @@ internal sealed class ContractCheck(RaftNodeOptions options)
         if (hash == recorded.Hash || options.AcceptContract?.Contains(code, StringComparison.OrdinalIgnoreCase) == true) return;
         if (machine.Contract.DescribeDifferences(recorded.Json, level) is not { } differences) return;
 
-        throw new OtherContractException(
+        throw new ContractMismatchException(
             TextFormat.Invariant($"{options.Id} cannot run this release: the stored data of {machine.GetType().Name} has changed ")
             + TextFormat.Invariant($"without a new feature level, and the cluster is at level {level}. ")
             + $"{differences}. No data was changed, so the previous release starts again. "
@@ -38,5 +38,5 @@ internal sealed class ContractCheck(RaftNodeOptions options)
     }
 }
 
-/// <summary>A program has another contract than its cluster. A node that halts with it has no defect.</summary>
-internal sealed class OtherContractException(string message) : InvalidOperationException(message);
+/// <summary>Reports that a program's contract differs from that of its cluster. Such a halt is not a defect of RxRaft.</summary>
+internal sealed class ContractMismatchException(string message) : InvalidOperationException(message);

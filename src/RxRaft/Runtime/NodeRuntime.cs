@@ -26,7 +26,7 @@ internal sealed class NodeRuntime : IDisposable
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <param name="options">The options as the user gave them.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
-    /// <exception cref="InvalidOperationException">A state machine has another contract than its cluster.</exception>
+    /// <exception cref="InvalidOperationException">The contract of a state machine differs from the cluster's.</exception>
     public NodeRuntime(RaftNodeOptions options)
     {
         NodeOptionsValidation.Validate(options);
@@ -117,7 +117,7 @@ internal sealed class NodeRuntime : IDisposable
         Transition Step(NodeState state, Input input)
         {
             var transition = step(state, input);
-            contracts.Require(transition.State.Configuration);      // a new member learns them only now; no effect must follow
+            contracts.Require(transition.State.Configuration);      // a new member gets them here, before any effect runs
             timing.OnStep(input, transition.State);
             Clients.Queue.OnStep(input, transition.State);
             return transition;
@@ -138,7 +138,7 @@ internal sealed class NodeRuntime : IDisposable
         await Threads.StopAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Lets the stored digest cover all applied commands, if that is quick enough for a stop.</summary>
+    /// <summary>Updates the stored digest to cover all applied commands, unless that takes longer than a stop may wait.</summary>
     /// <returns>Whether a digest was reported. The node's state has it after the next step.</returns>
     public async Task<bool> TryUpdateDigestAsync(CancellationToken cancellationToken)
     {

@@ -99,7 +99,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
     }
 
     /// <summary>Only a command that this node can read may enter the log. Otherwise all nodes would stop applying.</summary>
-    /// <remarks>The client's level counts, too. In a format other than JSON, an old node may not see that a value is new.</remarks>
+    /// <remarks>The client's level counts, too. In a format other than JSON, an old node may read a new value without an error.</remarks>
     private Either<Rejected, PreparedCommand> Prepare(Command command, RequestScope scope)
     {
         if (command.FeatureLevel > node.StateMachine.MaxFeatureLevel) return new PreparedCommand(Bytes: default, command.FeatureLevel);
@@ -128,7 +128,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         }
     }
 
-    /// <remarks>A client that still supports a level which this program has dropped may send the members that were removed since.</remarks>
+    /// <remarks>A client that still supports a dropped level may send members that this program has deleted. These are skipped.</remarks>
     private ICommand<TState>? Read(ReadOnlyMemory<byte> bytes, ClientVersion client) =>
         client.MinFeatureLevel > 0 && client.MinFeatureLevel < node.StateMachine.MinFeatureLevel
             ? node.StateMachine.CommandSerializer.Deserialize(bytes)

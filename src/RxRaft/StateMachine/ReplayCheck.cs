@@ -12,7 +12,7 @@ namespace RxRaft;
 /// <param name="expected">The digest from the storage; null if there is none, and once the replay has passed it.</param>
 /// <param name="scheduler">Applies commands. It runs all members that do not say otherwise.</param>
 /// <param name="background">Computes the new digests while commands are being applied.</param>
-/// <param name="progress">Tells other threads why the replay pauses, and whether they may use the states.</param>
+/// <param name="progress">Shows other threads why the replay pauses, and whether the states may be used.</param>
 /// <param name="report">Passes new digests to the node.</param>
 internal sealed class ReplayCheck(
     Replica replica, StateDigest? expected, IScheduler scheduler, IScheduler background, StateMachineProgress progress,
@@ -106,7 +106,7 @@ internal sealed class ReplayCheck(
         if (lastApplied != digest.LastApplied) return null;     // a snapshot has replaced the entry
 
         progress.OnStarted(StateMachineActivity.CheckingReplay, lastApplied.Index);
-        return replica.Copy().FirstOrDefault(state => state.HasOtherDataThan(digest)) is { } wrong
+        return replica.Copy().FirstOrDefault(state => state.DiffersFrom(digest)) is { } wrong
             ? ApplyReports.ForDifferentReplay(wrong.MachineName, lastApplied.Index, wrong.DescribeEarlyUse())
             : null;
     }

@@ -65,7 +65,7 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
     }
 
     /// <summary>Checks the result of <c>UpgradeState</c> against the contract of its level.</summary>
-    /// <exception cref="SerializationLossException">It uses something that is added later, or is removed.</exception>
+    /// <exception cref="SerializationLossException">The state uses something that does not exist at that level.</exception>
     public void VerifyLevel(TState state, int level)
     {
         var contract = stateMachine.Contract;

@@ -26,9 +26,9 @@ internal interface IStateCopy
     /// <summary>Computes the digest; none if the state cannot be compared yet. Throws if the state machine does.</summary>
     Option<StateMachineDigest> ComputeDigest();
 
-    /// <summary>Compares the state with one that a node had at the same index, perhaps in another release. Does not throw.</summary>
-    /// <returns>Whether their stored data is proved to differ.</returns>
-    bool HasOtherDataThan(StateDigest earlier);
+    /// <summary>Compares the state with an earlier digest at the same index, perhaps from another release. It does not throw.</summary>
+    /// <returns>Whether the stored data is proved to differ.</returns>
+    bool DiffersFrom(StateDigest earlier);
 
     /// <summary>Returns a sentence with a remedy if the state uses something that is added above its level; otherwise null.</summary>
     string? DescribeEarlyUse();
@@ -67,13 +67,13 @@ internal sealed class StateCopy<TState>(
     public Option<StateMachineDigest> ComputeDigest() =>
         IsComparable ? new StateMachineDigest(MachineName, Contract, Schema, ComputeValueDigest(), ComputeDataDigest()) : None;
 
-    public bool HasOtherDataThan(StateDigest earlier)
+    public bool DiffersFrom(StateDigest earlier)
     {
         if (!IsComparable || earlier.Find(MachineName) is not { } digest) return false;
 
         try
         {
-            // The digest of another format than JSON does not see values that have changed places, so there the objects decide.
+            // Outside JSON, the data digest misses values that have changed places. So different objects count as different data.
             var comparison = digest.CompareWith(Contract, Schema, ComputeValueDigest, ComputeDataDigest);
             return comparison == DigestComparison.OtherData
                 || (comparison == DigestComparison.OtherObjects && stateMachine.Contract.State == ContractType.Custom);
@@ -86,7 +86,7 @@ internal sealed class StateCopy<TState>(
 
     public string? DescribeEarlyUse() => InspectData().DescribeEarlyUse(state.FeatureLevel);
 
-    /// <remarks>The objects keep a removed member at one node, and lack it at another that has run the next release.</remarks>
+    /// <remarks>One node may still have the data of a removed member, while a node that has run the next release has lost it.</remarks>
     private ulong ComputeValueDigest() =>
         stateMachine.Contract.State.FindAllParts().Any(part => part.IsMember && part.Levels.Removed <= state.FeatureLevel)
             ? ComputeDataDigest()

@@ -31,7 +31,7 @@ internal sealed class StateMachineProgress
         set => Volatile.Write(ref elapsedTicks, value.Ticks);
     }
 
-    /// <summary>Whether nothing may use the states: their replay has not been checked yet, or they are known to be wrong.</summary>
+    /// <summary>Whether the states must not be used: their replay has not been checked yet, or they are known to be wrong.</summary>
     public bool IsStateUntrusted
     {
         get => Volatile.Read(ref field);

@@ -99,7 +99,7 @@ internal static class StateMachineValidation
         }
     }
 
-    /// <exception cref="ArgumentException">The state machine has no feature level, or not that of an attribute.</exception>
+    /// <exception cref="ArgumentException">The range of feature levels is empty, or an attribute names an invalid level.</exception>
     public static void RequireValidFeatureLevels<TState>(this IStateMachine<TState> stateMachine)
     {
         var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);

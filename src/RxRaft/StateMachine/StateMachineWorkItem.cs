@@ -19,7 +19,7 @@ internal abstract record StateMachineWorkItem
     /// <summary>Writes the current state into a snapshot, without delaying the next work items.</summary>
     public sealed record TakeSnapshot(LogPosition Last, ClusterConfiguration Configuration) : StateMachineWorkItem;
 
-    /// <summary>Applies nothing any more, because the state is wrong.</summary>
+    /// <summary>Stops applying entries, because the state is wrong.</summary>
     public sealed record Stop(string Problem) : StateMachineWorkItem;
 
     /// <summary>Replaces the state with that of a snapshot, and disposes of the stream with its bytes.</summary>

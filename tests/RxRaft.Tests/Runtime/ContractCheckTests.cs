@@ -117,7 +117,7 @@ public sealed class ContractCheckTests
         new(() => new(0, initial), apply) { Upgrade = state => state with { Audit = [] } };
 
     private string GetRefusal(RaftStateMachine program) =>
-        Assert.Throws<OtherContractException>(() => cluster.StartAll(program)).Message;
+        Assert.Throws<ContractMismatchException>(() => cluster.StartAll(program)).Message;
 
     private string GetCode(RaftStateMachine program) => Regex.Match(GetRefusal(program), @"AcceptContract=(\w+)").Groups[1].Value;
 

@@ -73,5 +73,5 @@ internal abstract record JobEffect
 /// <param name="Error">The type of the exception; empty unless it has failed.</param>
 internal sealed record AttemptReport(long Token, AttemptOutcome Outcome, TimeSpan Duration, string Error = "");
 
-/// <summary>The numbers are stored.</summary>
+/// <summary>How an attempt has ended. The names are stored.</summary>
 internal enum AttemptOutcome { Completed = 0, Failed = 1, Interrupted = 2 }

@@ -53,7 +53,7 @@ internal sealed record JobAttempt(
     public TimeSpan GetDuration(DateTimeOffset now) => Phase == AttemptPhase.Running ? Durations.Max(now - Since, default) : Duration;
 }
 
-/// <summary>The numbers are stored.</summary>
+/// <summary>The phase of an occurrence's attempt. The names are stored.</summary>
 internal enum AttemptPhase
 {
     Running = 0,

@@ -4,7 +4,7 @@ namespace RxRaft.Protocol;
 /// <remarks>
 /// §2.1. Raft guarantees equal logs, not equal states: a snapshot may have lost data, or a state machine may not be deterministic. So the
 /// leader appends a <see cref="Payload.CheckState"/> entry from time to time, and each member sends its digest at that entry to all
-/// others. A lost digest is not sent again, because the next check replaces it. A node whose data differs from that of a majority stops.
+/// others. A lost digest is not sent again, because the next check replaces it. A node that disagrees with a majority stops applying.
 /// </remarks>
 internal static class StateChecks
 {
@@ -13,10 +13,10 @@ internal static class StateChecks
 
     private static readonly TimeSpan MinIntervalAfterStart = TimeSpan.FromSeconds(2);
 
-    /// <summary>The pause between two checks after a start is this many times as long as a digest, so a large state is spared.</summary>
+    /// <summary>The pause between early checks is at least this many times as long as a digest takes. That limits the CPU time.</summary>
     private const int PauseFactor = 20;
 
-    /// <summary>Lets the next checks come early, because a member may now run another release, or have another state.</summary>
+    /// <summary>Schedules early checks, because a member may now run a different release, or have a different state.</summary>
     public static NodeState NoteMemberStart(NodeState state) =>
         state with { StateCheck = state.StateCheck with { LastMemberStart = state.Now } };
 
@@ -57,7 +57,7 @@ internal static class StateChecks
     /// <summary>Sends the node's own digest to the other members, and compares it with those that have arrived.</summary>
     public static Transition OnDigestComputed(NodeState state, Input.DigestComputed computed)
     {
-        if (state.StateCheck.IsOutvoted) return state.ToTransition();       // a wrong state must not help to outvote another node
+        if (state.StateCheck.IsOutvoted) return state.ToTransition();       // a wrong state must not count towards a majority
 
         var check = state.StateCheck with { LastCheckTime = state.Now, DigestDuration = computed.Duration };
         return state.Configuration.MemberSet.Remove(state.Self).Fold(
@@ -65,7 +65,7 @@ internal static class StateChecks
             (transition, member) => transition.Send(member, new RaftMessage.ReportDigest(state.CurrentTerm, computed.Digest)));
     }
 
-    /// <summary>Records the digest of a member, raises or ends the alarm, and stops the node if a majority has other data.</summary>
+    /// <summary>Records the digest of a member, raises or ends the alarm, and stops applying if a majority disagrees.</summary>
     public static Transition OnDigest(NodeState state, NodeId from, StateDigest digest)
     {
         var (check, members) = (state.StateCheck, state.Configuration.MemberSet);
@@ -87,8 +87,8 @@ internal static class StateChecks
         return updated.RaiseAlarm(AlarmKind.StateDiverged, problem).Then(StopIfOutvoted);
     }
 
-    /// <summary>Whether an early check is due. They follow 2 s, 4 s, 8 s and so on after the latest start of a member.</summary>
-    /// <remarks>A member that is still catching up finds the latest of them in the log, and gets the digests of the others.</remarks>
+    /// <summary>Whether an early check is due. Such checks follow 2 s, 4 s, 8 s and so on after the latest start of a member.</summary>
+    /// <remarks>A member that is still catching up finds the latest check in the log, and gets the other members' digests.</remarks>
     private static bool IsDueAfterStart(NodeState state)
     {
         var check = state.StateCheck;
@@ -104,8 +104,8 @@ internal static class StateChecks
         other.Find(machine.StateMachine)?.CompareWith(machine) is DigestComparison.OtherObjects or DigestComparison.OtherData);
 
     /// <remarks>
-    /// The majority's digest replaces the node's own one for the next replay. So a restart with the wrong release stops again, and one
-    /// with the right release needs no further step.
+    /// The node stores the majority's digest for its next replay. So it stops applying again after a restart with the wrong release,
+    /// and needs no further repair after a restart with the right release.
     /// </remarks>
     private static Transition StopIfOutvoted(NodeState state)
     {
@@ -122,7 +122,7 @@ internal static class StateChecks
         return new(outvoted, Seq1<Effect>(new Effect.StopApplying(DescribeStop(state, majority))), []);
     }
 
-    /// <summary>Returns the digest on which a majority of the voters agrees, if its data is proved to differ from the given one.</summary>
+    /// <summary>Returns the digest on which a majority of the voters agrees, if its stored data differs from that of this node.</summary>
     private static Option<StateMachineDigest> FindOtherMajority(NodeState state, LogPosition position, StateMachineDigest own)
     {
         return toSeq(state.Configuration.MemberSet).Choose(FindOtherData).Find(candidate => state.Configuration.GetQuorumValue(voter =>

@@ -18,8 +18,8 @@ internal static class FeatureLevels
             : new Payload.Configure(state.Configuration with { Metadata = first });
     }
 
-    /// <summary>Whether this node's program supports more than is active, or has another contract.</summary>
-    /// <remarks>It allocates nothing, because each heartbeat asks.</remarks>
+    /// <summary>Whether this node's program supports more than is active, or its contract differs from the recorded one.</summary>
+    /// <remarks>It allocates nothing, because it runs for each heartbeat.</remarks>
     public static bool SupportsMore(NodeState state)
     {
         var (metadata, own) = (state.Configuration.Metadata, state.Identity.Info);
@@ -75,7 +75,7 @@ internal static class FeatureLevels
         static int CountLevels(NodeInfo node) => node.StateMachines.Fold(0, (count, machine) => count + machine.MaxFeatureLevel);
     }
 
-    /// <summary>Returns the members that have another contract for a level than this node.</summary>
+    /// <summary>Returns the members whose contract for a level differs from that of this node.</summary>
     public static NodeIds FindOtherContracts(NodeState state, string name, int level) =>
         state.Identity.Info.FindMachine(name)?.FindContractHash(level) is { } own
             ? FindMembers(state, node => node.FindMachine(name)?.FindContractHash(level) is { } other && other != own)
@@ -114,8 +114,8 @@ internal static class FeatureLevels
         state.Identity.Info.StateMachines.Filter(machine => isSelected(machine.Name))
             .Fold(metadata, (raised, machine) => Raise(state, raised, machine.Name, GetCommonLevel(state, machine.Name, isHeld)));
 
-    /// <summary>Activates a level with its contract, unless that would stop a member.</summary>
-    /// <remarks>A member with another contract at the active level runs only if it accepts the difference. Then that is recorded.</remarks>
+    /// <summary>Activates a level and records its contract, unless a member has a different contract and would halt.</summary>
+    /// <remarks>At the active level, this records a changed contract that all members have accepted on purpose.</remarks>
     private static ClusterMetadata Raise(NodeState state, ClusterMetadata metadata, string name, int level)
     {
         if (level < metadata.GetFeatureLevel(name) || !FindOtherContracts(state, name, level).IsEmpty) return metadata;

@@ -73,7 +73,7 @@ internal static class UpgradeText
                 + "When you no longer need a rollback, run 'rxraft finish-upgrade'";
     }
 
-    /// <summary>Names the members that lack a state machine or a level of another member, or have another contract for it.</summary>
+    /// <summary>Names the members that lack a state machine or a level of another member, or whose contract for it differs.</summary>
     public static Option<string> DescribeOldPrograms(NodeState state) => FeatureLevels.GetKnownMembers(state)
         .Bind(node => toSeq(node.StateMachines))
         .Choose(name => DescribeOldPrograms(state, name))

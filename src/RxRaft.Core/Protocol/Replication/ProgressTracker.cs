@@ -53,7 +53,7 @@ internal static class ProgressTracker
             AppendResult.NeverJoined when answered is FollowerProgress.Install => answered,
             // The rest of a window whose first append was refused. A new window for each such reply would multiply the messages.
             AppendResult.NeverJoined when answered is FollowerProgress.Probe probe && reply.Round < probe.ProbeRound => answered,
-            // A replay from the first entry could give another state, because the new member may have another release.
+            // A replay from the first entry could give a different state, because the new member may run a different release.
             AppendResult.NeverJoined when state.Snapshot.LastIncluded.Index > LogIndex.Zero && !SnapshotRepair.IsDamaged(state) =>
                 SnapshotInstallation.StartInstall(state, answered),
             AppendResult.NeverJoined => ReplicateAfter(state, answered, LogIndex.Zero),

@@ -150,7 +150,8 @@ internal static class Compaction
         return state.Log.ConfigurationAt(state.CommitIndex).IsEmpty ? state.ToTransition() : StartSnapshot(state);
     }
 
-    /// <summary>Starts a snapshot of all committed entries, unless the state is unchecked or wrong. No other one may be running.</summary>
+    /// <summary>Starts a snapshot of all committed entries, unless the state is unchecked or wrong.</summary>
+    /// <remarks>No other snapshot may be in progress.</remarks>
     public static Transition StartSnapshot(NodeState state)
     {
         if (ReplayDigests.IsCheckPending(state) || state.StateCheck.IsOutvoted) return state.ToTransition();

@@ -3,7 +3,7 @@ using System.Linq;
 
 namespace RxRaft.Testing;
 
-/// <summary>Replays a backup with a new release, with the checks of a node that starts with this data.</summary>
+/// <summary>Replays a backup with a new release, and runs the checks that a node would run if it started with this data.</summary>
 internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine, BackedUpStateMachine backup)
 {
     private readonly System.Collections.Generic.HashSet<Type> appliedTypes = [];
@@ -29,7 +29,7 @@ internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine
             State = machine.UpgradeToHighestLevel(machine.RequireSnapshot(replica.State)),
             CommandCount = commandCount,
             CheckedCommandCount = covered.Count,
-            UntestedCommands = machine.NameOtherCommands(covered.Types),
+            UntestedCommands = machine.FindUntestedCommands(covered.Types),
         };
     }
 

@@ -5,25 +5,25 @@ namespace RxRaft.Testing;
 
 /// <summary>Chooses the commands of a recording from a workload and from the timers, and gives them their times.</summary>
 /// <remarks>
-/// The first third does not seek timers or rare commands, because one of them may end what the other commands do. In the rest, time
-/// sometimes skips to the next timer, and rare commands are preferred. After two thirds, the clients pause while the timers fire.
+/// The first third of a history avoids timers and does not prefer rare commands, because those may disable the usual commands. Later,
+/// time sometimes skips to the next timer, and rare commands are preferred. After two thirds, the workload pauses while timers fire.
 /// </remarks>
 internal sealed class HistoryPlanner<TState>
 {
-    /// <summary>The workload may generate commands of other levels, too.</summary>
+    /// <summary>The limit of attempts to get an accepted command. The workload may also generate commands of other levels.</summary>
     private const int AttemptsPerCommand = 100;
 
-    /// <summary>A small file should still have the rare cases, such as the payment that succeeds among many that are refused.</summary>
+    /// <summary>The effort of the search for rare cases, such as a payment that succeeds among many that are refused.</summary>
     private const int Plans = 16, Alternatives = 20, RareCount = 3;
 
     private const int DueTimersPerCommand = 3;
 
-    /// <summary>A recurring timer never ends.</summary>
+    /// <summary>The limits for the number of timers, because a recurring timer never ends.</summary>
     private const int TimersInPause = 40, MaxSearchedTimers = 1_000;
 
     private static readonly TimeSpan MaxPause = TimeSpan.FromDays(400);
 
-    /// <summary>A later timer means "never", and would overflow the clocks.</summary>
+    /// <summary>The longest wait for a timer. A later timer means "never", and would overflow the clocks.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromDays(50 * 365);
 
     /// <summary>The upper bounds of the time between commands. The long ones pass deadlines that have no timer.</summary>
@@ -45,7 +45,7 @@ internal sealed class HistoryPlanner<TState>
         random = new(seed);
     }
 
-    /// <summary>The date is before those that a state machine may have in its code, and not too long before.</summary>
+    /// <summary>The context of a new cluster. Its date is a little earlier than the dates in a state machine's code.</summary>
     private static ApplyContext FirstContext => new()
     {
         Index = new(10),
@@ -58,7 +58,7 @@ internal sealed class HistoryPlanner<TState>
     /// <param name="workload">Generates the commands.</param>
     /// <param name="machine">Applies them.</param>
     /// <param name="start">The first state, as in a recording.</param>
-    /// <param name="previous">That of the last command at the level before; null for a new cluster.</param>
+    /// <param name="previous">The context of the last command at the previous level; null for a new cluster.</param>
     /// <param name="count">The number of commands from the workload.</param>
     public static List<(ApplyContext Context, ICommand<TState> Command)> Plan(
         Workload<TState> workload, MachineAtLevel<TState> machine, string start, ApplyContext? previous, int count)
@@ -109,7 +109,7 @@ internal sealed class HistoryPlanner<TState>
             $"level {machine.Level} rejects {AttemptsPerCommand} commands of the workload in a row: also generate commands of that level"));
     }
 
-    /// <summary>They share one number, because at most one of them is chosen.</summary>
+    /// <summary>Generates further candidates for the next command. They share one number, because at most one is chosen.</summary>
     private IEnumerable<ICommand<TState>> GenerateAlternatives() => Enumerable.Range(0, Alternatives)
         .Select(_ => workload.GenerateCommand(random, (int)now.Index.Next.Value, state))
         .Where(command => machine.FindRejection(command) is null);
@@ -152,7 +152,7 @@ internal sealed class HistoryPlanner<TState>
             if (FindTimer(state, now) is ({ Ticks: 0 }, var command)) ApplyTimer(command);
     }
 
-    /// <summary>Fires a number of timers, and further ones if that reaches a new case.</summary>
+    /// <summary>Fires the given number of timers, and more if a later timer reaches a new case.</summary>
     private void Pause(int timerCount)
     {
         var timers = FindComingTimers();

@@ -5,9 +5,9 @@ using System.Text.Json;
 namespace RxRaft.Testing;
 
 /// <summary>A place where two JSON values differ.</summary>
-/// <param name="Path">As in <c>state.Orders[2].Status</c>, with the escapes of a JSON string.</param>
+/// <param name="Path">A path such as <c>state.Orders[2].Status</c>, with the escapes of a JSON string.</param>
 /// <param name="Old">The JSON in the first value; null if it has nothing there.</param>
-/// <param name="New">The same for the second value.</param>
+/// <param name="New">The JSON in the second value; null if it has nothing there.</param>
 internal sealed record JsonDifference(string Path, string? Old, string? New)
 {
     /// <summary>Compares two texts from <see cref="JsonText"/>.</summary>

@@ -7,7 +7,7 @@ using System.Text.RegularExpressions;
 
 namespace RxRaft.Testing;
 
-/// <summary>Writes JSON in one form: without spaces, without needless escapes, and with sets and maps in a fixed order.</summary>
+/// <summary>Writes canonical JSON: without spaces, without needless escapes, and with sets and maps in a fixed order.</summary>
 /// <remarks>It copies the text of each value, because a decoded number can lose digits, and a decoded string can be invalid.</remarks>
 internal static class JsonText
 {
@@ -23,7 +23,7 @@ internal static class JsonText
     public static bool IsBase64(string json) => json.StartsWith($"{{\"{Base64}\":", StringComparison.Ordinal);
 
     /// <param name="value">Any JSON.</param>
-    /// <param name="type">Shows the sets, the maps and the removed members; null to keep the order and all members.</param>
+    /// <param name="type">The contract, which identifies sets, maps and removed members; null to keep the order and all members.</param>
     /// <param name="level">Members that are removed at this level or below are left out.</param>
     public static string Normalize(JsonElement value, ContractType? type = null, int level = 0)
     {
@@ -100,7 +100,7 @@ internal static class JsonText
         };
     }
 
-    /// <summary>With a <c>ReferenceHandler</c>, an object must stay before the references to it.</summary>
+    /// <remarks>With a <c>ReferenceHandler</c>, the order is kept, because an object must stay before the references to it.</remarks>
     private static List<string> Sort(IEnumerable<string> items)
     {
         var list = items.ToList();

@@ -7,15 +7,15 @@ namespace RxRaft.Testing;
 
 /// <summary>What a state machine did at one feature level. All values are JSON in the form of <see cref="JsonText"/>.</summary>
 /// <param name="Contract">The contract of the level.</param>
-/// <param name="NewCluster">Begins with the initial state.</param>
-/// <param name="UpgradedCluster">Continues the recording of the level before. Null if there was none.</param>
+/// <param name="NewCluster">The history that begins with the initial state.</param>
+/// <param name="UpgradedCluster">The history that continues the recording of the previous level; null if there was none.</param>
 internal sealed record LevelRecording(string Contract, RecordedHistory NewCluster, RecordedHistory? UpgradedCluster)
 {
     private const string About = "Written by UpgradeTest of RxRaft. Commit it, and keep it unchanged once its level is released.";
 
     public IEnumerable<RecordedHistory> Histories => UpgradedCluster is null ? [NewCluster] : [NewCluster, UpgradedCluster];
 
-    /// <summary>Throws any exception if the text is not a recording.</summary>
+    /// <summary>Reads the text of a file. If it is not a recording, the exception can have any type.</summary>
     public static LevelRecording Parse(string text)
     {
         var file = JsonText.Parse(text);
@@ -33,9 +33,9 @@ internal sealed record LevelRecording(string Contract, RecordedHistory NewCluste
 }
 
 /// <summary>The commands of one cluster, between its first and its last state.</summary>
-/// <param name="BeforeUpgrade">The state at the level before; null for a new cluster.</param>
+/// <param name="BeforeUpgrade">The last state at the previous level; null for a new cluster.</param>
 /// <param name="Start">The state before the first command.</param>
-/// <param name="Commands">In their order.</param>
+/// <param name="Commands">The commands, in the order in which they were applied.</param>
 /// <param name="End">The state after the last command.</param>
 internal sealed record RecordedHistory(string? BeforeUpgrade, string Start, IReadOnlyList<RecordedCommand> Commands, string End)
 {
@@ -55,8 +55,8 @@ internal sealed record RecordedHistory(string? BeforeUpgrade, string Start, IRea
 }
 
 /// <summary>One line of a recording.</summary>
-/// <param name="Context">Its feature level is not stored.</param>
-/// <param name="Command">With its stored name.</param>
+/// <param name="Context">The context of the command. Its feature level is not stored.</param>
+/// <param name="Command">The JSON of the command, with its stored name.</param>
 /// <param name="Outcome">What the command did.</param>
 internal sealed record RecordedCommand(ApplyContext Context, string Command, CommandOutcome Outcome)
 {
@@ -88,10 +88,10 @@ internal sealed record RecordedCommand(ApplyContext Context, string Command, Com
 }
 
 /// <summary>What a command did.</summary>
-/// <param name="Result">Null after an exception, and for a result that cannot be stored.</param>
-/// <param name="ExceptionType">Without its namespace; null if the command has succeeded.</param>
-/// <param name="Changes">An object with the path and the new value of each part of the state that has changed. Only for readers.</param>
-/// <param name="StateDigest">Of the stored data of the whole state.</param>
+/// <param name="Result">The JSON of the result; null after an exception, and for a result that cannot be stored.</param>
+/// <param name="ExceptionType">The exception's type name without its namespace; null if the command has succeeded.</param>
+/// <param name="Changes">An object with the path and the new value of each changed part of the state. It only explains differences.</param>
+/// <param name="StateDigest">The digest of the stored data of the whole state.</param>
 internal sealed record CommandOutcome(string? Result, string? ExceptionType, string Changes, string StateDigest)
 {
     public const string NoChanges = "{}";

@@ -35,7 +35,7 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
     }
 
     /// <summary>Returns the sorted class names of the commands that exist at this level, and are not among the given ones.</summary>
-    public IReadOnlyList<string> NameOtherCommands(IEnumerable<Type> types) => stateMachine.Contract.Commands.GetParts(level)
+    public IReadOnlyList<string> FindUntestedCommands(IEnumerable<Type> types) => stateMachine.Contract.Commands.GetParts(level)
         .Select(part => stateMachine.Commands[part.Name].Type).Except(types).Select(type => type.Name).Order(StringComparer.Ordinal)
         .ToValueList();
 
@@ -43,7 +43,7 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
     public TState CreateInitialState() =>
         level > stateMachine.MinFeatureLevel ? Upgrade(At(level - 1).CreateInitialState()) : RequireSnapshot(stateMachine.InitialState);
 
-    /// <summary>Converts the last state of a recording of the level before.</summary>
+    /// <summary>Migrates the last state of the previous level's recording to this level.</summary>
     public TState UpgradeRecorded(TState state)
     {
         var upgraded = Upgrade(state);
@@ -52,11 +52,11 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
         return upgraded;
     }
 
-    /// <summary>Converts a state of this level.</summary>
+    /// <summary>Migrates a state from this level to the highest level.</summary>
     public TState UpgradeToHighestLevel(TState state) =>
         level < stateMachine.MaxFeatureLevel && At(level + 1) is var next ? next.UpgradeToHighestLevel(next.Upgrade(state)) : state;
 
-    /// <summary>Returns the state, if a node would store it at this level.</summary>
+    /// <summary>Returns the state, or throws if a node would not keep a snapshot of it at this level.</summary>
     public TState RequireSnapshot(TState state) => Violations.Require(
         () =>
         {
@@ -106,7 +106,7 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
 
     private string GetName(ICommand<TState> command) => stateMachine.Commands[command.GetType()].Name;
 
-    /// <summary>Each execution reads its own copy of the command, as each node does.</summary>
+    /// <remarks>Each execution reads its own copy of the command, as each node does.</remarks>
     private (TState State, CommandOutcome Outcome) Execute(TState state, string json, ApplyContext context)
     {
         var (command, before) = (Commands.Read(json), WriteState(state));
@@ -138,7 +138,8 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
         }
     }
 
-    /// <summary>The release that deletes a member runs beside one that still has its data, so no rule may use that data.</summary>
+    /// <summary>Throws if an outcome depends on the data of a removed member.</summary>
+    /// <remarks>The release that deletes the member runs beside a release that still has its data, and both must agree.</remarks>
     private void RequireNoRemovedInput<T>(TState state, string description, Func<TState, T> observe)
     {
         var whole = WriteState(state);

@@ -4,13 +4,13 @@ using System.Text.Json;
 namespace RxRaft.Testing;
 
 /// <summary>Converts states, commands or results to the JSON in a recording, and back. Other formats become Base64.</summary>
-/// <param name="serializer">That of the state machine.</param>
+/// <param name="serializer">The state machine's serializer for these values.</param>
 /// <param name="type">The contract of what it writes.</param>
 /// <param name="level">The level of the recording.</param>
 internal sealed class RecordedFormat<T>(ISerializer<T> serializer, ContractType type, int level)
 {
-    /// <param name="value">What is written.</param>
-    /// <param name="commandName">The stored name of a command, for that command or its result.</param>
+    /// <param name="value">The state, command or result.</param>
+    /// <param name="commandName">The stored name of the command; null if the value is a state.</param>
     public string Write(T value, string? commandName = null)
     {
         var bytes = serializer.ToBytes(value);
@@ -27,13 +27,14 @@ internal sealed class RecordedFormat<T>(ISerializer<T> serializer, ContractType 
     /// <summary>Reads the stored data as a node does for its digests.</summary>
     public StoredData Inspect(string json) => StoredData.Inspect(GetBytes(json), type, level);
 
-    /// <summary>Returns what a recording keeps. The release that deletes a removed member could not tell it from other data.</summary>
+    /// <summary>Returns the JSON without removed members, as a recording keeps it.</summary>
+    /// <remarks>The release that deletes such a member could not distinguish it from data that has changed.</remarks>
     public string DropRemovedMembers(string json) => JsonText.Normalize(JsonText.Parse(json), type, level);
 
     private static byte[] GetBytes(string json) =>
         JsonText.IsBase64(json) ? JsonText.Parse(json).GetProperty(JsonText.Base64).GetBytesFromBase64() : Encoding.UTF8.GetBytes(json);
 
-    /// <summary>A serializer of the application must get back exactly its bytes, even if they look like JSON.</summary>
+    /// <remarks>A serializer of the application must get back exactly its bytes, even if they look like JSON.</remarks>
     private static string? FindExactJson(ReadOnlySpan<byte> bytes)
     {
         try

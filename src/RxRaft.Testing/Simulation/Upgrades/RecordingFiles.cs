@@ -21,7 +21,7 @@ internal sealed class RecordingFiles(string directory, string machineName)
     /// <summary>Returns the command line that writes the recording of a level.</summary>
     public string GetRequest(int level) => $"dotnet test -e {RequestVariable}={GetName(level)}";
 
-    /// <summary>A request names each file, so that adding one level cannot overwrite another one, or another state machine.</summary>
+    /// <remarks>A request names each file, so that recording a new level cannot overwrite any other recording.</remarks>
     public bool IsRequested(int level) => GetRequestedNames().Contains(GetName(level));
 
     /// <exception cref="PropertyViolationException">The file is not a recording.</exception>
@@ -41,7 +41,7 @@ internal sealed class RecordingFiles(string directory, string machineName)
     private static string[] GetRequestedNames() =>
         (Environment.GetEnvironmentVariable(RequestVariable) ?? "").Split(',', StringSplitOptions.TrimEntries);
 
-    /// <summary>Tests run in their output folder. The path of a source file would not help, because builds in CI replace it.</summary>
+    /// <remarks>Tests run in their output folder. The path of a source file would not help, because builds in CI replace it.</remarks>
     private static string FindProjectFolder()
     {
         for (var parent = new DirectoryInfo(AppContext.BaseDirectory); parent is not null; parent = parent.Parent)

@@ -14,17 +14,17 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
 
     private int NewLevel => Math.Max(level + 1, stateMachine.MaxFeatureLevel);
 
-    private string RaiseLevel =>
+    private string OverrideRemedy =>
         NewLevel > stateMachine.MaxFeatureLevel ? TextFormat.Invariant($", and override MaxFeatureLevel to return {NewLevel}") : "";
 
     private string RuleRemedy =>
-        TextFormat.Invariant($"keep the old rule, use the new one only if context.FeatureLevel >= {NewLevel}{RaiseLevel}");
+        TextFormat.Invariant($"keep the old rule, use the new one only if context.FeatureLevel >= {NewLevel}{OverrideRemedy}");
 
     private string StateRemedy =>
-        TextFormat.Invariant($"keep the old state, make the change in UpgradeState for level {NewLevel}{RaiseLevel}");
+        TextFormat.Invariant($"keep the old state, make the change in UpgradeState for level {NewLevel}{OverrideRemedy}");
 
     /// <summary>Returns the state at the end of the last history.</summary>
-    /// <exception cref="PropertyViolationException">Today's code does something else.</exception>
+    /// <exception cref="PropertyViolationException">Today's code differs from the recording.</exception>
     public TState Run(LevelRecording recording)
     {
         if (stateMachine.Contract.DescribeDifferences(recording.Contract, level) is { } differences)
@@ -70,7 +70,8 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
             : (machine.UpgradeRecorded(ReadState(history.BeforeUpgrade)), "UpgradeState has changed", StateRemedy);
         RequireState(start, history.Start, cause, remedy);
 
-        // As when it was recorded. Unlike the recorded state, this one has the data of removed members, so a rule that uses them is found.
+        // The recording also began with a state that was read back. Unlike the recorded state, this one still has the data of removed
+        // members, so a rule that uses them is found.
         return ReadState(machine.WriteState(start));
     }
 
@@ -135,7 +136,7 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
             ? ValueDifference.Find(machine.Results.Read(old).Value, machine.Results.Read(current).Value, "result")
             : null;
 
-    /// <summary>The states before the command were equal, so the changes show where the new ones differ.</summary>
+    /// <remarks>The states before the command were equal, so the changes show where the new states differ.</remarks>
     private static string? DescribeChanges(CommandOutcome recorded, CommandOutcome outcome)
     {
         var differences = JsonDifference.Find(recorded.Changes, outcome.Changes, "");
@@ -143,7 +144,7 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
             (recorded.Changes + outcome.Changes).Contains($"\"{difference.Path}\":", StringComparison.Ordinal) ? "unchanged" : "absent");
     }
 
-    /// <summary>A state that is not JSON has no recorded changes. Only the objects of the last states can show a member.</summary>
+    /// <remarks>A state that is not JSON has no recorded changes. So only a comparison of the last states can name a member.</remarks>
     private string DescribeEnd(TState state, RecordedHistory history, int appliedCount)
     {
         foreach (var (context, json, _) in history.Commands.Skip(appliedCount))

@@ -13,16 +13,18 @@ public static class UpgradeTest
     /// Replays the recording of each supported feature level with today's code. Compares the contract, the initial state, and the result
     /// and the state after each command. Then migrates the last state to the highest level.
     /// </summary>
-    /// <param name="workload">The state machine. Commands are generated only for a new recording, so you can change them freely.</param>
+    /// <param name="workload">
+    /// The state machine and a generator of its commands. The generator runs only for a new recording, so you can change it freely.
+    /// </param>
     /// <param name="directory">
-    /// Has a file such as <c>main.level-1.json</c> for each state machine and level. Commit these files. A relative path begins at the
-    /// nearest folder with a project or a solution, from the folder of the running tests upwards.
+    /// The folder with a file such as <c>main.level-1.json</c> for each state machine and level. Commit these files. A relative path
+    /// begins at the nearest folder with a project or a solution, searched upwards from the folder of the running tests.
     /// </param>
     /// <param name="commandCount">
     /// How many generated commands a new recording applies to the initial state, at least 1. Half as many follow the migration of the
-    /// previous level's recording. The commands of timers come on top.
+    /// previous level's recording. The commands of timers are not counted.
     /// </param>
-    /// <returns>The migrated state, and the commands about which the test says nothing.</returns>
+    /// <returns>The migrated state, and the commands that the test has not covered.</returns>
     /// <exception cref="PropertyViolationException">
     /// A recording is missing or differs, the code is not deterministic, or a migration fails. The message says what to do.
     /// </exception>
@@ -74,7 +76,8 @@ public static class UpgradeTest
         }
     }
 
-    /// <summary>Runs the test, and writes the recordings that are missing. Parallel tests cannot use an environment variable.</summary>
+    /// <summary>Runs the test, and writes the recordings that are missing.</summary>
+    /// <remarks>RxRaft's own tests run in parallel, so they cannot use the environment variable.</remarks>
     internal static UpgradeTestResult<TState> RecordMissing<TState>(
         Workload<TState> workload, string directory, int commandCount = DefaultCommandCount) =>
         Run(workload, directory, commandCount, shouldRecord: (files, level) => !files.Exists(level));
@@ -112,7 +115,7 @@ public static class UpgradeTest
                 State = total is null ? migrated : total.State,
                 CommandCount = count,
                 CheckedCommandCount = count,
-                UntestedCommands = machine.NameOtherCommands(succeeded.Select(command => command.GetType())),
+                UntestedCommands = machine.FindUntestedCommands(succeeded.Select(command => command.GetType())),
             };
         }
 
@@ -127,8 +130,8 @@ public static class UpgradeTest
 
     /// <param name="workload">Generates the commands.</param>
     /// <param name="machine">Applies them.</param>
-    /// <param name="previous">The history at the level before, which this one continues; null for a new cluster.</param>
-    /// <param name="commandCount">Without those of timers.</param>
+    /// <param name="previous">The history at the previous level, which this one continues; null for a new cluster.</param>
+    /// <param name="commandCount">The number of generated commands. The commands of timers are not counted.</param>
     private static RecordedHistory RecordHistory<TState>(
         Workload<TState> workload, MachineAtLevel<TState> machine, RecordedHistory? previous, int commandCount)
     {
@@ -146,7 +149,7 @@ public static class UpgradeTest
         return new(previous?.End, states.DropRemovedMembers(start), lines, states.DropRemovedMembers(end));
     }
 
-    /// <summary>The highest level follows from the attributes, so deleting one can lower it by accident.</summary>
+    /// <remarks>The highest level follows from the attributes, so deleting an attribute can lower it by accident.</remarks>
     private static void RequireNoHigherRecording(RecordingFiles files, int highest)
     {
         if (files.Exists(highest + 1))

@@ -3,11 +3,12 @@ using System.Linq;
 
 namespace RxRaft.Testing;
 
-/// <summary>What an <see cref="UpgradeTest"/> has checked.</summary>
+/// <summary>The result of an <see cref="UpgradeTest"/> that has passed: the migrated state, and what the test has covered.</summary>
 public sealed record UpgradeTestResult<TState>
 {
     /// <summary>
-    /// The last state of the oldest recording, or of the backup, migrated to the highest feature level. Check what a migration must keep.
+    /// The last state of the oldest recording, or of the backup, migrated to the highest feature level. Use it to assert that the
+    /// migration has kept your data.
     /// </summary>
     public required TState State { get; init; }
 
@@ -15,8 +16,8 @@ public sealed record UpgradeTestResult<TState>
     public required int CommandCount { get; init; }
 
     /// <summary>
-    /// How many of these were compared with the earlier release. For recordings, all. For a backup, those up to the node's last digest of
-    /// the state. With 0, a changed rule would not have been found.
+    /// The number of replayed commands that were compared with the earlier release. All commands of a recording are compared, but those
+    /// of a backup only up to the node's last digest of the state. If it is 0, the test could not have found a changed rule.
     /// </summary>
     public required int CheckedCommandCount { get; init; }
 

@@ -26,8 +26,8 @@ internal interface IStateMachine<TState> : IStateMachine<TState, ICommand<TState
 }
 
 /// <summary>The feature levels at which a command may enter the log.</summary>
-/// <param name="Needed">The lowest one.</param>
-/// <param name="Removed">What the command uses that is removed first; null if nothing is.</param>
+/// <param name="Needed">The lowest of these levels.</param>
+/// <param name="Removed">The part of the command that is removed at the lowest level; null if no part is ever removed.</param>
 internal readonly record struct CommandLevels(int Needed, ContractPart? Removed = null)
 {
     /// <summary>Says why the command is no longer accepted at a level; null if it is.</summary>

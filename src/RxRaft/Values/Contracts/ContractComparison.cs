@@ -4,7 +4,7 @@ using System.Linq;
 namespace RxRaft;
 
 /// <summary>Says how the contract of a program differs from a recorded one, and what to write instead.</summary>
-/// <param name="level">That of the recorded contract.</param>
+/// <param name="level">The feature level of the recorded contract.</param>
 internal sealed class ContractComparison(int level)
 {
     private const int MaxNamedDifferences = 8;
@@ -34,7 +34,6 @@ internal sealed class ContractComparison(int level)
         var missing = recorded.Parts.Where(part => own.Find(part.Name) is null).ToList();
         if ((added, missing) is ([var renamed], [var original]) && (renamed.IsMember || own.Form == ContractForm.Enum))
         {
-            (added, missing) = ([], []);
             return CompareCommon().Prepend(
                 $"{renamed.Source} is new, and {Place(original)} is missing. If that is a rename, add [StoredName(\"{original.Name}\")] "
                 + $"to it. Otherwise add {AddedAttribute}, and keep {original.Name} with {RemovedAttribute}");

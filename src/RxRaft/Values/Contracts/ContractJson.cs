@@ -9,8 +9,8 @@ namespace RxRaft;
 
 /// <summary>Writes the contract of one feature level as JSON, and reads it for a comparison.</summary>
 /// <remarks>
-/// A type without parts is its kind, such as <c>"Int32"</c>. Any other is an object with its kind in <c>"$"</c>, and one member for each
-/// part. A type that occurs again is a reference to its first place, such as <c>"as state.Orders.value"</c>.
+/// A type without parts is written as its kind, such as <c>"Int32"</c>. Any other type is an object with its kind in <c>"$"</c>, and one
+/// member for each part. A type that occurs again is a reference to its first occurrence, such as <c>"as state.Orders.value"</c>.
 /// </remarks>
 internal static class ContractJson
 {
@@ -46,7 +46,7 @@ internal static class ContractJson
         }
     }
 
-    /// <summary>Returns types that have only their kinds and parts.</summary>
+    /// <summary>Reads a contract. Its types have only their kinds and parts, which is enough for a comparison.</summary>
     /// <exception cref="JsonException">The text is not a contract.</exception>
     public static ContractType Read(string json)
     {

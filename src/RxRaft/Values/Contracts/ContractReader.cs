@@ -22,7 +22,7 @@ internal sealed class ContractReader
     private ContractReader(JsonSerializerOptions options) => this.options = options;
 
     /// <summary>Returns the contract of a type. Thread-safe.</summary>
-    /// <param name="options">Those of its serializer; null if the application has chosen another format.</param>
+    /// <param name="options">The options of the type's serializer; null if the application has chosen another format.</param>
     public static ContractType Read(Type type, JsonSerializerOptions? options)
     {
         if (options is null) return ContractType.Custom;
@@ -43,7 +43,7 @@ internal sealed class ContractReader
 
         try
         {
-            // A type is known before its parts are read, because they may contain it.
+            // The type is registered before its parts are read, because it may be recursive.
             var (created, readParts) = Describe(options.GetTypeInfo(type), numbers);
             known[key] = created;
             created.Parts = [.. readParts()];
@@ -112,7 +112,7 @@ internal sealed class ContractReader
         return new(form, mayHaveLabel ? $"{kind} ({type.Name.Split('`')[0]})" : kind);
     }
 
-    /// <remarks>The enums of .NET get new values with its versions, so those are left out.</remarks>
+    /// <remarks>The values of .NET's own enums are left out, because a new version of .NET can add values.</remarks>
     private static IEnumerable<ContractPart> ReadEnumValues(JsonTypeInfo info)
     {
         if (ValueShape.IsLibraryType(info.Type)) yield break;

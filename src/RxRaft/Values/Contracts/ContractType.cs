@@ -8,10 +8,10 @@ namespace RxRaft;
 /// <summary>How the parts of a <see cref="ContractType"/> appear in JSON.</summary>
 internal enum ContractForm
 {
-    /// <summary>It has no parts, or the application's converter or serializer hides them.</summary>
+    /// <summary>A value without parts, or one for which the application's converter or serializer hides the parts.</summary>
     Scalar,
 
-    /// <summary>Its parts are its members and its derived types.</summary>
+    /// <summary>An object. Its parts are its members and its derived types.</summary>
     Object,
 
     /// <summary>An object whose only member names one of its parts.</summary>
@@ -20,7 +20,7 @@ internal enum ContractForm
     /// <summary>The name of one part, or of several flags.</summary>
     Enum,
 
-    /// <summary>An array whose order counts. Its only part is the item.</summary>
+    /// <summary>An array whose order matters. Its only part is the item.</summary>
     List,
 
     /// <summary>An array in any order. Its only part is the item.</summary>
@@ -35,10 +35,10 @@ internal enum ContractForm
 
 /// <summary>A member, an item, a derived type, a command or a value of an enum.</summary>
 /// <param name="Name">Its stored name.</param>
-/// <param name="Type">That of its content; null for a value of an enum.</param>
+/// <param name="Type">The type of its content; null for a value of an enum.</param>
 internal sealed record ContractPart(string Name, ContractType? Type)
 {
-    /// <summary>Its name in the program, such as <c>Order.Total</c>. Only for messages.</summary>
+    /// <summary>Its name in the program, such as <c>Order.Total</c>. It is used only in messages.</summary>
     public string Source { get; init; } = Name;
 
     public FeatureLevelAttribute Levels { get; init; } = FeatureLevelAttribute.Always;
@@ -46,7 +46,7 @@ internal sealed record ContractPart(string Name, ContractType? Type)
     /// <summary>The value at which a member is not written; null if it is always written.</summary>
     public string? Default { get; init; }
 
-    /// <summary>Whether it is a member of an object. Unlike other parts, a reader can skip it.</summary>
+    /// <summary>Whether it is a member of an object. A reader can skip an unknown member, but no other kind of part.</summary>
     public bool IsMember { get; init; }
 
     /// <summary>The highest level that its attribute names.</summary>
@@ -58,15 +58,15 @@ internal sealed record ContractPart(string Name, ContractType? Type)
     public bool ExistsAt(int level) => Levels.Added <= level && level < Levels.Removed;
 }
 
-/// <summary>What is stored of a type, at all feature levels, without the names of the application's types.</summary>
-/// <param name="kind">Such as <c>object</c>, <c>list</c> or <c>Int32</c>. Types of different kinds are stored differently.</param>
+/// <summary>The stored structure of a type at all feature levels. It does not depend on the C# names of the application's types.</summary>
+/// <param name="kind">A name such as <c>object</c>, <c>list</c> or <c>Int32</c>. Types of different kinds are stored differently.</param>
 /// <remarks>A type can contain itself. Thread-safe, once all types that it contains have their parts.</remarks>
 internal sealed class ContractType(ContractForm form, string kind)
 {
-    /// <summary>What a converter or serializer of the application writes.</summary>
+    /// <summary>The type of any value that a converter or serializer of the application writes.</summary>
     public static readonly ContractType Custom = new(ContractForm.Scalar, "custom");
 
-    /// <summary>A recursive type is an infinite tree. Its hash covers this many levels of nesting.</summary>
+    /// <summary>The depth of nesting that a hash covers. It is limited, because a recursive type is an infinite tree.</summary>
     private const int HashDepth = 64;
 
     private readonly ConcurrentDictionary<(int Level, int Depth), ulong> hashes = new();
@@ -76,10 +76,10 @@ internal sealed class ContractType(ContractForm form, string kind)
 
     public string Kind => kind;
 
-    /// <summary>Sorted by their names, so that the order of the declarations does not count.</summary>
+    /// <summary>The parts, sorted by name so that the order of the declarations does not matter.</summary>
     public IReadOnlyList<ContractPart> Parts { get; set => field = [.. value.OrderBy(part => part.Name, StringComparer.Ordinal)]; } = [];
 
-    /// <summary>The member that names a derived type; null without any. The part of such a type is named like <c>$type=card</c>.</summary>
+    /// <summary>The member that names a derived type; null if there is none. Such a type's part is named like <c>$type=card</c>.</summary>
     public string? Discriminator { get; init; }
 
     /// <summary>The highest level that it or any type in it declares.</summary>
@@ -98,7 +98,7 @@ internal sealed class ContractType(ContractForm form, string kind)
 
     public ContractPart? Find(string name) => Find(StableHash.Compute(Encoding.UTF8.GetBytes(name)));
 
-    /// <param name="nameHash">Of the name in UTF-8.</param>
+    /// <param name="nameHash">The hash of the name in UTF-8.</param>
     public ContractPart? Find(ulong nameHash) => ByNameHash[nameHash].FirstOrDefault();
 
     /// <summary>Returns its parts and those of all types in it, each once.</summary>
@@ -116,7 +116,8 @@ internal sealed class ContractType(ContractForm form, string kind)
         }
     }
 
-    /// <summary>Returns a hash of all that exists at a level. It does not depend on whether equal types are one type or several.</summary>
+    /// <summary>Returns a hash of all parts that exist at a level.</summary>
+    /// <remarks>Two C# types with the same structure give the same hash as one type that is used twice.</remarks>
     public ulong GetHash(int level) => GetHash(level, HashDepth);
 
     private ulong GetHash(int level, int depth) => depth == 0 || Parts is [] ? StableHash.Compute(Kind) : hashes.GetOrAdd(

@@ -3,8 +3,8 @@ namespace RxRaft;
 /// <summary>The feature levels at which a command, a member, a value of an enum or a derived type is stored.</summary>
 /// <remarks>
 /// <para>
-/// The cluster remembers the <em>contract</em> of its active level: the stored names and types of the state, the commands and the results.
-/// A node whose program has another contract at that level does not start. So declare each addition and each removal with this attribute
+/// The cluster records the <em>contract</em> of its active level: the stored names and types of the state, the commands and the results.
+/// A node whose program has a different contract at that level does not start. So declare each addition and removal with this attribute
 /// and the next level. That level becomes active when all nodes support it. The design follows the versioned fields of Kafka's protocol.
 /// </para>
 /// <para>
@@ -21,11 +21,11 @@ public sealed class FeatureLevelAttribute : Attribute
 
     internal static readonly FeatureLevelAttribute Always = new();
 
-    /// <summary>The first level at which it exists, from 1. By default 1.</summary>
+    /// <summary>The first level at which the declaration exists, at least 1. By default 1.</summary>
     /// <remarks>Below this level, a command that uses it is rejected, and <c>Apply</c> must not put it into the state.</remarks>
     public int Added { get; init; } = 1;
 
-    /// <summary>The first level at which it no longer exists, above <see cref="Added"/>. By default it is never removed.</summary>
+    /// <summary>The first level at which the declaration no longer exists, above <see cref="Added"/>. By default there is none.</summary>
     /// <remarks>
     /// From this level, no rule may read a removed member. A removed command, value or type is rejected, and <c>UpgradeState</c> must take
     /// it out of the state. Delete the declaration in a later release, which raises <see cref="RaftStateMachine.MinFeatureLevel"/>.

@@ -20,10 +20,10 @@ internal sealed class StateMachineContract
 
     public ContractType State { get; }
 
-    /// <summary>Has one part for each command.</summary>
+    /// <summary>The union of all commands, with one part for each.</summary>
     public ContractType Commands { get; }
 
-    /// <summary>Has one part for each command.</summary>
+    /// <summary>The union of all results, with one part for each command.</summary>
     public ContractType Results { get; }
 
     public IEnumerable<ContractPart> AllParts => root.FindAllParts();
@@ -34,7 +34,7 @@ internal sealed class StateMachineContract
     /// <summary>The highest level that removes a member; 1 if none does.</summary>
     public int LastMemberRemoval { get; }
 
-    /// <summary>The lowest level that removes a command, a derived type or a value of an enum.</summary>
+    /// <summary>The lowest level that removes a command, derived type or enum value; <see cref="int.MaxValue"/> if none does.</summary>
     public int FirstValueRemoval { get; }
 
     public static StateMachineContract Read<TState>(IStateMachine<TState> machine)
@@ -65,7 +65,7 @@ internal sealed class StateMachineContract
     /// <summary>Returns a number that is the same for all programs with the same contract at a level.</summary>
     public ulong GetHash(int level) => root.GetHash(level);
 
-    /// <summary>The same, but only of the state.</summary>
+    /// <summary>Returns the hash of only the state's contract at a level.</summary>
     public ulong GetStateHash(int level) => State.GetHash(level);
 
     /// <summary>Returns one sentence for each difference from a recorded contract, with its remedy; null if there is none.</summary>

@@ -6,10 +6,11 @@ using System.Text.Json;
 
 namespace RxRaft;
 
-/// <summary>Reads what a serializer writes together with its contract, for a digest and for the feature levels that it uses.</summary>
+/// <summary>The digest of a serialized value, and the feature levels that the value uses according to its contract.</summary>
 /// <remarks>
-/// JSON counts with its structure, and without members that are null or removed. Only the order of declared lists counts, because that of
-/// hash collections varies. Of any other format, only the frequency of each byte counts. So equal data always has equal digests.
+/// Equal data must always have equal digests. So the digest of JSON leaves out members that are null or removed. It includes the order
+/// of items only for declared lists, because the order of hash collections varies. For any other format, the digest covers only the
+/// frequency of each byte.
 /// </remarks>
 internal sealed class StoredData : IBufferWriter<byte>
 {
@@ -18,7 +19,7 @@ internal sealed class StoredData : IBufferWriter<byte>
     private readonly int level;
     private readonly Stack<Scope> outer = [];
 
-    /// <summary>Null if the data is known to be JSON.</summary>
+    /// <summary>The number of occurrences of each byte; null if the data is known to be JSON.</summary>
     private readonly long[]? frequencies;
 
     private byte[] buffer = [];
@@ -26,7 +27,8 @@ internal sealed class StoredData : IBufferWriter<byte>
     private JsonReaderState readerState = new(new() { MaxDepth = int.MaxValue });
     private Scope scope;
 
-    /// <summary>Null until the first byte shows that. So other formats cause no exception, which would stop a debugger each time.</summary>
+    /// <summary>Whether the data is JSON; null before the first byte.</summary>
+    /// <remarks>The first byte decides, so that other formats cause no exception, which would stop a debugger each time.</remarks>
     private bool? isJson;
 
     private StoredData(ContractType type, int level, bool isKnownJson)
@@ -38,10 +40,10 @@ internal sealed class StoredData : IBufferWriter<byte>
 
     public ulong Digest => isJson == true ? scope.Digest : StableHash.Compute(MemoryMarshal.AsBytes(frequencies.AsSpan()));
 
-    /// <summary>The part in use that was added last; null if all exist from level 1.</summary>
+    /// <summary>The used part that is added at the highest level; null if all used parts exist from level 1.</summary>
     public ContractPart? AddedPart { get; private set; }
 
-    /// <summary>The command, derived type or value of an enum in use that is removed first; null if none is. Members are skipped.</summary>
+    /// <summary>The used command, derived type or enum value that is removed at the lowest level; null if there is none.</summary>
     public ContractPart? RemovedPart { get; private set; }
 
     /// <param name="type">The contract of the value.</param>
@@ -91,7 +93,7 @@ internal sealed class StoredData : IBufferWriter<byte>
     {
         if (buffer.Length - unreadCount >= size) return buffer.AsMemory(unreadCount);
 
-        // A long token stays unread. Without room for as much again, it would be searched once for each write.
+        // An incomplete token stays unread. The buffer doubles, because a long token would otherwise be scanned again for each write.
         Read(isLast: false);
         var needed = Math.Max(2L * unreadCount + size, Math.Min(2L * buffer.Length, MaxUsualBuffer));
         if (buffer.Length < needed) System.Array.Resize(ref buffer, (int)Math.Min(System.Array.MaxLength, needed));
@@ -158,7 +160,7 @@ internal sealed class StoredData : IBufferWriter<byte>
 
     private static ContractType? WithoutNull(ContractType? type) => type?.Form == ContractForm.Nullable ? type.Parts[0].Type : type;
 
-    /// <remarks>An array where none is declared has the failures of a <c>Validation</c>.</remarks>
+    /// <remarks>An array at a place where the contract declares none contains the failures of a <c>Validation</c>.</remarks>
     private static Scope Open(ContractType? type, bool isArray) => !isArray ? new() { Type = type } : type?.Form switch
     {
         ContractForm.List or ContractForm.Set => new() { Next = type.Parts[0].Type, IsOrdered = type.Form == ContractForm.List },
@@ -227,7 +229,7 @@ internal sealed class StoredData : IBufferWriter<byte>
     /// <summary>An object or array that is open, or the whole document.</summary>
     private struct Scope
     {
-        /// <summary>That of an object or a map; null if it is unknown.</summary>
+        /// <summary>The type of the open object or map; null if it is unknown.</summary>
         public ContractType? Type;
 
         /// <summary>The type of the next value; null if it is unknown.</summary>
@@ -236,7 +238,7 @@ internal sealed class StoredData : IBufferWriter<byte>
         /// <summary>The hash of the name of the member that is being read; null in an array.</summary>
         public ulong? Name;
 
-        /// <summary>Whether that member no longer counts.</summary>
+        /// <summary>Whether that member is removed, and so is left out of the digest.</summary>
         public bool IsRemoved;
 
         /// <summary>Whether that member is left out at a default, so that a null differs from its absence.</summary>

@@ -11,7 +11,7 @@ namespace RxRaft;
 
 /// <summary>Converts one enum by the names of its values, so that their numbers and their order can change. Thread-safe.</summary>
 /// <remarks>
-/// <see cref="JsonStringEnumConverter"/> knows no <see cref="StoredNameAttribute"/>, and needs code for each enum in a native program. It
+/// <see cref="JsonStringEnumConverter"/> ignores <see cref="StoredNameAttribute"/>, and needs code for each enum in a native program. It
 /// also writes a name such as <c>All</c>, whose meaning changes with a new flag. A value without a name is written as its number.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The fields of an enum are never trimmed")]
@@ -41,12 +41,12 @@ internal sealed class EnumNames : JsonConverter<object>
         bool IsCombination(ulong bits) => bits != 0 && Combine(all.Where(flag => flag.Bits != bits && (flag.Bits & ~bits) == 0)) == bits;
     }
 
-    /// <summary>The values whose names are written: no second names, and no combinations of flags.</summary>
+    /// <summary>The values whose names are written. Aliases and combinations of flags are left out.</summary>
     public IReadOnlyList<EnumValue> StoredValues { get; }
 
     public static EnumNames For(Type type) => Converters.GetOrAdd(type, static type => new(type));
 
-    /// <summary>Returns whether a converter only asks for names. Then this class takes its place.</summary>
+    /// <summary>Returns whether a converter is a <see cref="JsonStringEnumConverter"/>, which this class replaces.</summary>
     public static bool Replaces(Type? converter) => converter is not null
         && (converter == typeof(JsonStringEnumConverter) || ValueShape.IsOneOf(converter, typeof(JsonStringEnumConverter<>)));
 
@@ -104,14 +104,14 @@ internal sealed class EnumNames : JsonConverter<object>
             : throw new JsonException($"{type.Name} has no value '{text}'. If the value is new, upgrade this program");
     }
 
-    /// <remarks>The writer of a number that has a name here may have meant another value.</remarks>
+    /// <remarks>A number that has a name here is refused, because it may mean a different value in the program that wrote it.</remarks>
     private Enum FromNumber(ulong bits) => byBits.ContainsKey(bits) || FindFlags(bits) is [_, ..]
         ? throw new JsonException(TextFormat.Invariant($"{type.Name} is stored by name, but the JSON has the number {(long)bits}"))
         : ToEnum(bits);
 
     private Enum ToEnum(ulong bits) => (Enum)Enum.ToObject(type, bits);
 
-    /// <summary>Offers the converters for all enums that have none of the application.</summary>
+    /// <summary>Creates the converters for all enums for which the application has no converter.</summary>
     /// <param name="others">The converters of the application.</param>
     /// <remarks>It takes nullable enums too, because a generated contract cannot wrap a converter of <c>object</c>.</remarks>
     public sealed class Factory(JsonConverter[] others) : JsonConverterFactory

@@ -46,7 +46,7 @@ internal static class FallbackContracts
     }
 }
 
-/// <summary>The types that no application has to list: common scalars.</summary>
+/// <summary>The common scalar types, which no application has to list.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(bool))]
 [JsonSerializable(typeof(int))]

@@ -16,7 +16,7 @@ internal static class RequestReader
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> StrictOptions = [];
 
     /// <summary>Reads a command or an argument, and refuses the JSON members that this program does not know.</summary>
-    /// <remarks>Stored data follows the contract of the cluster. Nothing has checked that of a client.</remarks>
+    /// <remarks>Stored data follows the contract of the cluster, but nothing has checked the contract of a client.</remarks>
     public static T ReadRequest<T>(this ISerializer<T> serializer, ReadOnlyMemory<byte> bytes) =>
         serializer is IRequestSerializer<T> strict ? strict.ReadRequest(bytes) : serializer.Deserialize(bytes);
 

@@ -12,7 +12,7 @@ namespace RxRaft;
 /// <summary>Decides which members of an object are stored, under which names, and which may be missing.</summary>
 /// <remarks>
 /// A member is left out only while it has exactly the value that a missing member gets. System.Text.Json would also omit the 0 of a member
-/// that is 3 when it is missing. And it would omit what only <c>Equals</c> takes for the default: 0.00m, -0.0, and every failed <c>Fin</c>.
+/// that is 3 when it is missing. It would also omit values that merely equal the default: 0.00m, -0.0, and every failed <c>Fin</c>.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.GeneratedList)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.GeneratedList)]
@@ -22,7 +22,7 @@ internal static class StoredMembers
     {
         if (contract.Kind != JsonTypeInfoKind.Object) return;
 
-        // A reader must not take an unknown derived type for its base type. It skips the members that a later release has deleted.
+        // An unknown derived type must not be read as its base type. Unknown members are skipped, as a release may have deleted them.
         contract.PolymorphismOptions?.IgnoreUnrecognizedTypeDiscriminators = false;
         if (contract.UnmappedMemberHandling == JsonUnmappedMemberHandling.Disallow) contract.UnmappedMemberHandling = null;
 
@@ -42,7 +42,7 @@ internal static class StoredMembers
     {
         if (!IsOmittedAtDefault(contract, property)) return null;
 
-        // Not every struct can write its default. That of an enum depends on the order of its values.
+        // The default of a struct cannot always be serialized. An enum's default is serialized, because reordering can change it.
         var value = GetMissingValue(contract, property);
         if (value is null) return "null";
         if (IsSame(value, GetZero(property)) && !FallbackContracts.IsScalar(property.PropertyType)) return "default";
@@ -57,7 +57,7 @@ internal static class StoredMembers
         (property.AssociatedParameter is null && contract.CreateObject is null && IsOmittedAtDefault(contract, property))
         || (property.Set is null && (contract.Options.IgnoreReadOnlyProperties || contract.Options.IgnoreReadOnlyFields));
 
-    /// <summary>Returns whether a member has a feature level, but would be null without it although its type forbids that.</summary>
+    /// <summary>Returns whether a member has a feature level, and would be null at other levels although it is not nullable.</summary>
     public static bool LacksDefault(JsonTypeInfo contract, JsonPropertyInfo property) =>
         GetLevels(property) != FeatureLevelAttribute.Always && !property.IsGetNullable && GetMissingValue(contract, property) is null;
 
@@ -79,9 +79,9 @@ internal static class StoredMembers
 
         if (isOmitted || GetLevels(property) != FeatureLevelAttribute.Always) property.IsRequired = false;
         else if (property.ShouldSerialize is null && !MayBeLost(contract, property)) property.IsRequired |= IsRequiredParameter(property);
-        if (property.IsRequired) property.Set ??= static (_, _) => { };     // it is demanded, although the constructor is called
+        if (property.IsRequired) property.Set ??= static (_, _) => { };     // System.Text.Json demands a setter here
 
-        // Annotations are no part of a contract, so another release may write null. Only writing respects them.
+        // Nullable annotations are not part of a contract, so another release may write null. They are enforced only for writing.
         if (GetZero(property) is null) property.IsSetNullable = true;
     }
 
@@ -132,7 +132,7 @@ internal static class StoredMembers
         _ => (missing is not ValueType || missing.Equals(value)) && ValueDigest.Compute(missing) == ValueDigest.Compute(value),
     };
 
-    /// <summary>Saves the digest of a large collection.</summary>
+    /// <summary>Returns whether a collection is empty. This check avoids computing the digest of a large collection.</summary>
     private static bool IsEmpty(object collection) =>
         ValueShape.For(collection.GetType()).GetItems?.Invoke(collection).Cast<object?>().Any() != true;
 
