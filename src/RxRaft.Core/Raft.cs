@@ -38,7 +38,8 @@ public static class Raft
             CommitIndex = committed,
             Identity = stored.Identity with { Contracts = contracts ?? ValueList<RecordedContract>.Empty },
         };
-        return ReportStart(started)
+        var dropsDigest = !settings.CheckReplay && recovered.Metadata?.ReplayDigest is not null;
+        return ReportStart(started, dropsDigest)
             .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, stateMachines ?? NodeInfo.DefaultMachines, address))
             .WithDerivedEffects(before: stored);            // writes the new start, and restores the snapshot
     }
@@ -66,10 +67,13 @@ public static class Raft
         }
     }
 
-    private static Transition ReportStart(NodeState state)
+    private static Transition ReportStart(NodeState state, bool dropsDigest)
     {
         var started = new Reason.Started(state.Self, state.CurrentTerm, state.VotedFor, state.LastLog);
-        return state.Options.Warnings.Fold(
+        var warnings = dropsDigest
+            ? state.Options.Warnings.Add($"{nameof(ProtocolOptions.CheckReplay)} is false, so a changed rule can rewrite the stored data")
+            : state.Options.Warnings;
+        return warnings.Fold(
             state.WithReason(started), (transition, warning) => transition.WithReason(new Reason.SettingsWarning(warning)));
     }
 

@@ -40,6 +40,9 @@ public sealed class NamedStateMachineExamples
             .Set("Limits:MaxPrice", "500"));    // both or neither
         // end-snippet
 
+        // Options get only the latest values, so a further change could hide this one.
+        Assert.Equal(500, (await changed.Task.WaitAsync(TimeSpan.FromMinutes(1))).MaxPrice);
+
         // begin-snippet: settings-example-3
         await settings.ChangeAsync(new SettingsChange().SetList("Limits:Partners", "acme", "initech").By("ada"));
         // end-snippet
@@ -51,7 +54,6 @@ public sealed class NamedStateMachineExamples
 
         Assert.True(isApplied);
         Assert.Equal("initech", (await settings.ReadAsync())["Limits:Partners:1"]);
-        Assert.Equal(500, (await changed.Task.WaitAsync(TimeSpan.FromMinutes(1))).MaxPrice);
     }
 
     [Fact]

@@ -56,7 +56,7 @@ public sealed class UpgradeExample
 
         // begin-snippet: upgrades-backup-test
         var result = UpgradeTest.RunOnBackup(new LockService(), backupPath);
-        Assert.True(result.CheckedCommandCount > 0);
+        Assert.True(result.CheckedCommandCount > 0, "Take a backup that has commands after its snapshot");
         Assert.NotEmpty(result.State.Owner);        // what the migration must keep
         // end-snippet
         File.Delete(backupPath);

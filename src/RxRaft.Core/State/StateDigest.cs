@@ -38,10 +38,10 @@ public sealed record StateMachineDigest(string StateMachine, ulong Contract, ulo
     /// <remarks>Each function reads a whole state, so usually only one of them is called.</remarks>
     internal DigestComparison CompareWith(ulong contract, ulong schema, Func<ulong> getValue, Func<ulong> getData)
     {
-        if (contract != Contract) return DigestComparison.NotComparable;
+        var hasSameTypes = schema == Schema;
+        if (contract != Contract && !hasSameTypes) return DigestComparison.NotComparable;
 
         // Equal objects can be written differently, as by a newer serializer.
-        var hasSameTypes = schema == Schema;
         if (hasSameTypes && getValue() == Value) return DigestComparison.Same;
         if (getData() != Data) return DigestComparison.OtherData;
 

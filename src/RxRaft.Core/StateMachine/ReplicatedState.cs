@@ -126,7 +126,7 @@ internal static class ReplicatedState
         if (level < min || level > max)
             throw new NotSupportedException(TextFormat.Invariant(
                 $"it needs a version of the program that supports feature level {level}; this one supports {min} to {max}")
-                + (level > max ? ". A release that deletes what a level has removed must raise MinFeatureLevel" : ""));
+                + (level > max ? ". If this release deletes what a level has removed, raise its MinFeatureLevel" : ""));
     }
 
     /// <summary>Calls <c>UpgradeState</c> for each level above the first given one, up to the second one, inclusive.</summary>

@@ -183,6 +183,9 @@ public abstract record Input
     {
         /// <summary>The time that the computation took.</summary>
         public TimeSpan Duration { get; init; }
+
+        /// <summary>Whether a state uses something above its feature level. The digest is then compared, but not sent.</summary>
+        public bool IsAboveLevel { get; init; }
     }
 
     /// <summary>The state machine has computed a digest that the node must store for its next start.</summary>

@@ -111,8 +111,8 @@ internal sealed class StepReader(int maxItems)
 
     private static Input.DigestComputed ReadDigest(Journals.Step step)
     {
-        var (digest, duration) = TreeCodec.Read<(StateDigest, TimeSpan)>(step.Value ?? new());
-        return new(digest) { Duration = duration };
+        var (digest, (duration, isAboveLevel)) = TreeCodec.Read<(StateDigest, (TimeSpan, bool))>(step.Value ?? new());
+        return new(digest) { Duration = duration, IsAboveLevel = isAboveLevel };
     }
 
     private static Input.UpgradeTried ReadUpgradeDryRun(Journals.Step step)

@@ -51,8 +51,8 @@ internal sealed class StepWriter
         Input.TransferLeadership(var request, var target) => SetNode(
             CreateRequestStep(Kind.TransferLeadership, Seq1(request)), target),
         Input.LeaderWorkChanged(var timeout) => SetValue(new() { Kind = Kind.LeaderWorkChanged }, TreeCodec.Write(timeout)),
-        Input.DigestComputed(var digest) { Duration: var duration } =>
-            SetValue(new() { Kind = Kind.DigestComputed }, TreeCodec.Write((digest, duration))),
+        Input.DigestComputed(var digest) { Duration: var duration, IsAboveLevel: var isAboveLevel } =>
+            SetValue(new() { Kind = Kind.DigestComputed }, TreeCodec.Write((digest, (duration, isAboveLevel)))),
         Input.ReplayDigestComputed(var digest) => SetValue(new() { Kind = Kind.ReplayDigestComputed }, TreeCodec.Write(digest)),
         Input.StateMachineMeasured(var status) => SetValue(new() { Kind = Kind.StateMachineMeasured }, TreeCodec.Write(status)),
         Input.ObserverFailed(var observable, var exception) =>

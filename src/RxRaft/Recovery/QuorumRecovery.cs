@@ -32,6 +32,7 @@ internal static class QuorumRecovery
         RequireAllVoters(own, lost, named);
 
         var state  = NewCluster.Create(own.Log, own.State.CurrentTerm, own.Node, DateTimeOffset.UtcNow);
+        state = state with { Metadata = state.Metadata! with { ReplayDigest = own.State.Metadata?.ReplayDigest } };
         var change = CreateChange(state, rewritesAll: own.Contents.Damage is not null);
         cancellationToken.ThrowIfCancellationRequested();
         if (!options.DryRun) Write(files, own, change, state.Log.Snapshot);

@@ -16,19 +16,26 @@ internal sealed class ContractCheck(RaftNodeOptions options)
         if (ReferenceEquals(contracts, lastChecked)) return;
 
         var acceptsAll = options.IsDevelopment && configuration.MemberSet.Count == 1;
-        if (!acceptsAll && !contracts.Equals(lastChecked))
-            foreach (var machine in options.StateMachines) Require(machine, configuration.Metadata.FindContract(machine.ProtocolName));
+        if (!contracts.Equals(lastChecked))
+            foreach (var machine in options.StateMachines)
+                Require(machine, configuration.Metadata.FindContract(machine.ProtocolName), acceptsAll);
         lastChecked = contracts;
     }
 
-    private void Require(RaftStateMachine machine, RecordedContract? recorded)
+    private void Require(RaftStateMachine machine, RecordedContract? recorded, bool acceptsAll)
     {
         if (recorded is not { FeatureLevel: var level } || level < machine.MinFeatureLevel || level > machine.MaxFeatureLevel) return;
-
-        var hash = machine.Contract.GetHash(level);
-        var code = TextFormat.Invariant($"{(uint)StableHash.Add(recorded.Hash, hash):x8}");
-        if (hash == recorded.Hash || options.AcceptContract?.Contains(code, StringComparison.OrdinalIgnoreCase) == true) return;
         if (machine.Contract.DescribeDifferences(recorded.Json, level) is not { } differences) return;
+        if (acceptsAll)
+        {
+            (options.Host?.LogMissingCheck ?? Console.Error.WriteLine)(
+                $"The stored data of {machine.GetType().Name} has changed. In Development that is accepted, and the values of missing "
+                + $"members are lost. Elsewhere the node would not start: {differences}");
+            return;
+        }
+
+        var code = TextFormat.Invariant($"{(uint)StableHash.Add(recorded.Hash, machine.Contract.GetHash(level)):x8}");
+        if (options.AcceptContract?.Contains(code, StringComparison.OrdinalIgnoreCase) == true) return;
 
         throw new ContractMismatchException(
             TextFormat.Invariant($"{options.Id} cannot run this release: the stored data of {machine.GetType().Name} has changed ")

@@ -34,8 +34,8 @@ internal static class ApplyReports
             + (earlyUse is null ? "" : $"{earlyUse}. ")
             + "Apply, InitialState or a serializer has changed without a feature level, or is not deterministic, "
             + "or the .NET runtime has changed. Restart the node with the release that it ran before, on the same runtime. "
-            + $"If this release is the right one, as after a rollback, start it once with {nameof(ProtocolOptions.CheckReplay)}=false. "
-            + "It then accepts the state, and stops again only if a majority of the voters has another one");
+            + "Only if you have just rolled it back to the release that the other nodes run, start it once with "
+            + $"{nameof(ProtocolOptions.CheckReplay)}=false. With a changed rule, that option rewrites acknowledged data");
 
     private static string GetAdvice(Exception failure) =>
         failure is StorageCorruptionException ? "It waits for a snapshot from the leader"

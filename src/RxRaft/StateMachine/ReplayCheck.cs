@@ -129,8 +129,10 @@ internal sealed class ReplayCheck(
         };
     }
 
-    private void ReportDigest(LogPosition position, IStateCopy[] states) =>
-        report(new Input.ReplayDigestComputed(new(position, toSeq(states.Select(TryComputeDigest).Somes()).Strict())));
+    /// <remarks>The previous release cannot arrive at a state that uses a higher level, so its digest would prevent a rollback.</remarks>
+    private void ReportDigest(LogPosition position, IStateCopy[] states) => report(states.DescribeEarlyUse() is { } problem
+        ? new Input.AlarmChanged(AlarmKind.SnapshotFailed, $"The node can keep no snapshot of its state: {problem}")
+        : new Input.ReplayDigestComputed(new(position, toSeq(states.Select(TryComputeDigest).Somes()).Strict())));
 
     private static Option<StateMachineDigest> TryComputeDigest(IStateCopy state)
     {

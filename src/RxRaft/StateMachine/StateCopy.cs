@@ -34,6 +34,14 @@ internal interface IStateCopy
     string? DescribeEarlyUse();
 }
 
+/// <summary>Operations on the states of all state machines.</summary>
+internal static class StateCopies
+{
+    /// <inheritdoc cref="IStateCopy.DescribeEarlyUse"/>
+    public static string? DescribeEarlyUse(this IStateCopy[] states) =>
+        states.Select(state => state.DescribeEarlyUse()).FirstOrDefault(sentence => sentence is not null);
+}
+
 /// <summary>The replicated state of one state machine at one index, for work in the background.</summary>
 /// <param name="maxVerifiedBytes">See <see cref="SnapshotPolicy.MaxVerifiedBytes"/>.</param>
 internal sealed class StateCopy<TState>(
@@ -52,7 +60,14 @@ internal sealed class StateCopy<TState>(
     /// <remarks>An initial state is one of its release's lowest level, also before the log has reached that level.</remarks>
     private bool IsComparable => state.FeatureLevel >= stateMachine.MinFeatureLevel;
 
-    private ulong Contract => stateMachine.Contract.GetStateHash(state.FeatureLevel);
+    /// <remarks>The application's serializer may write the new fields of a higher level, although they have no values yet.</remarks>
+    private ulong Contract => StableHash.Add(
+        stateMachine.Contract.GetStateHash(state.FeatureLevel), HasOwnFormat ? (ulong)stateMachine.MaxFeatureLevel : 0);
+
+    private bool HasOwnFormat => stateMachine.Contract.State == ContractType.Custom;
+
+    private bool HasRemovedMembers =>
+        stateMachine.Contract.State.FindAllParts().Any(part => part.IsMember && part.Levels.Removed <= state.FeatureLevel);
 
     private ulong Schema => StableHash.Add(SchemaDigest.Compute(typeof(TState)), SchemaDigest.Compute(ComparedType));
 
@@ -75,8 +90,7 @@ internal sealed class StateCopy<TState>(
         {
             // Outside JSON, the data digest misses values that have changed places. So different objects count as different data.
             var comparison = digest.CompareWith(Contract, Schema, ComputeValueDigest, ComputeDataDigest);
-            return comparison == DigestComparison.OtherData
-                || (comparison == DigestComparison.OtherObjects && stateMachine.Contract.State == ContractType.Custom);
+            return comparison == DigestComparison.OtherData || (comparison == DigestComparison.OtherObjects && HasOwnFormat);
         }
         catch (Exception)
         {
@@ -84,13 +98,25 @@ internal sealed class StateCopy<TState>(
         }
     }
 
-    public string? DescribeEarlyUse() => InspectData().DescribeEarlyUse(state.FeatureLevel);
+    public string? DescribeEarlyUse()
+    {
+        try
+        {
+            var level = state.FeatureLevel;
+            return IsComparable && stateMachine.Contract.State.HighestLevel > level ? InspectData().DescribeEarlyUse(level) : null;
+        }
+        catch (Exception)
+        {
+            return null;        // a snapshot reports why the state cannot be written
+        }
+    }
 
     /// <remarks>One node may still have the data of a removed member, while a node that has run the next release has lost it.</remarks>
-    private ulong ComputeValueDigest() =>
-        stateMachine.Contract.State.FindAllParts().Any(part => part.IsMember && part.Levels.Removed <= state.FeatureLevel)
-            ? ComputeDataDigest()
-            : ValueDigest.Compute(stateMachine.GetComparedValue(state.State));
+    private ulong ComputeValueDigest()
+    {
+        var compared = stateMachine.GetComparedValue(state.State);
+        return HasRemovedMembers && Equals(compared, state.State) ? ComputeDataDigest() : ValueDigest.Compute(compared);
+    }
 
     private ulong ComputeDataDigest() => InspectData().Digest;
 

@@ -106,16 +106,35 @@ internal static class StateMachineValidation
         if (min < 1 || min > max)
             throw new ArgumentException($"MinFeatureLevel is {min}: it must be from 1 to MaxFeatureLevel, {max}", nameof(stateMachine));
 
+        if (FindHiddenLevel(stateMachine.Contract) is { } hidden)
+            throw new ArgumentException(
+                $"{hidden.Name} has a [FeatureLevel], which has no effect within a value that your JsonConverter writes: delete the "
+                    + "attribute, override MaxFeatureLevel, and return the level of each command from GetFeatureLevel",
+                nameof(stateMachine));
+
         foreach (var part in stateMachine.Contract.AllParts)
         {
             if (part.Levels.Added < 1 || part.Levels.Removed <= part.Levels.Added)
                 throw new ArgumentException(
                     $"{part.Source} exists at no feature level: Added must be at least 1, and Removed above it", nameof(stateMachine));
+            if (part.FindRemovedDefault() is { } removed)
+                throw new ArgumentException(
+                    $"{removed.Source} is removed, but it is the default of {part.Source}, which cannot change: remove that member too",
+                    nameof(stateMachine));
             if (part.HighestLevel > max)
                 throw new ArgumentException(
                     $"{part.Source} has level {part.HighestLevel}, but MaxFeatureLevel is {max}: raise it, or delete the override",
                     nameof(stateMachine));
         }
+    }
+
+    /// <summary>Finds a type whose members declare levels, but which only converters of the application write.</summary>
+    private static Type? FindHiddenLevel(StateMachineContract contract)
+    {
+        var types = contract.AllParts.Select(part => part.Type).Where(type => type?.Declaration is not null)
+            .ToLookup(type => type!.Form == ContractForm.Scalar, type => type!.Declaration!);
+        return types[true].SelectMany(SchemaDigest.FindTypes)
+            .FirstOrDefault(type => ContractReader.DeclaresLevels(type) && !types[false].Any(type.IsAssignableFrom));
     }
 
     /// <summary>Finds a type that is not kept now, and not when the first value has it.</summary>

@@ -60,9 +60,11 @@ internal static class StateChecks
         if (state.StateCheck.IsOutvoted) return state.ToTransition();       // a wrong state must not count towards a majority
 
         var check = state.StateCheck with { LastCheckTime = state.Now, DigestDuration = computed.Duration };
+        var compared = OnDigest(state with { StateCheck = check }, state.Self, computed.Digest);
+        if (computed.IsAboveLevel) return compared;     // such nodes must not outvote the first one that is rolled back
+
         return state.Configuration.MemberSet.Remove(state.Self).Fold(
-            OnDigest(state with { StateCheck = check }, state.Self, computed.Digest),
-            (transition, member) => transition.Send(member, new RaftMessage.ReportDigest(state.CurrentTerm, computed.Digest)));
+            compared, (transition, member) => transition.Send(member, new RaftMessage.ReportDigest(state.CurrentTerm, computed.Digest)));
     }
 
     /// <summary>Records the digest of a member, raises or ends the alarm, and stops applying if a majority disagrees.</summary>

@@ -95,9 +95,11 @@ internal static class FeatureLevels
     public static Seq<NodeInfo> GetKnownMembers(NodeState state) =>
         toSeq(state.Configuration.Members).Choose(member => state.FindInfo(member)).Strict();
 
-    /// <remarks>The first node of a restored cluster may be a canary, and must not shut the others out.</remarks>
-    private static bool IsHeld(NodeState state) =>
-        !FindHoldingMembers(state).IsEmpty || state.IsServicePaused || !RestoredCluster.FindAwaitedPeers(state).IsEmpty;
+    /// <remarks>
+    /// The first node of a restored cluster may be a canary, and must not shut the others out. Different states may need a rollback.
+    /// </remarks>
+    private static bool IsHeld(NodeState state) => HasHold(state) || state.IsServicePaused
+        || !RestoredCluster.FindAwaitedPeers(state).IsEmpty || !state.StateCheck.Different.IsEmpty;
 
     private static bool IsActive(NodeState state, string name) => state.Configuration.Metadata.GetFeatureLevel(name) > 0;
 

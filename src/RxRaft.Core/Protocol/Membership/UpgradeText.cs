@@ -60,6 +60,9 @@ internal static class UpgradeText
             return $"Upgrade held since the restore, for {TextFormat.Nodes(awaited)}: start such a node, take it out of Peers, "
                 + "or run 'rxraft finish-upgrade'";
 
+        if (couldRise && !state.StateCheck.Different.IsEmpty)
+            return "Upgrade held, because the states of the nodes differ: roll back, or run 'rxraft finish-upgrade'";
+
         var target = holding.IsEmpty ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
         if (target == state.Configuration.Metadata) return None;
 
@@ -99,7 +102,7 @@ internal static class UpgradeText
 
         var problem = tooOld.IsEmpty ? DescribeOtherContracts(state, others) : $"is missing at {TextFormat.Nodes(tooOld)}";
         return TextFormat.Invariant($"{StateMachineLevel.Describe(machine.Name)} at level {machine.MaxFeatureLevel} {problem}")
-            + ": deploy the same release to all members";
+            + ": deploy the same release to all members, or roll back if an upgraded member has an alarm";
     }
 
     private static string DescribeOtherContracts(NodeState state, NodeIds others) =>

@@ -77,7 +77,7 @@ internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine
         throw Violations.Create(
             $"the replay up to {replica.LastApplied} gives other data than the node had, so a node with this release would stop applying. "
             + $"The commands that have succeeded are: {types}. If a rule has changed, keep the old rule, and use the new one only if "
-            + TextFormat.Invariant($"context.FeatureLevel >= {newLevel}. Other causes are a changed InitialState, ")
-            + "another version of .NET or of a library, and a rule that is not deterministic");
+            + TextFormat.Invariant($"context.FeatureLevel >= {newLevel}, and let MaxFeatureLevel return {newLevel}. Other causes are ")
+            + "a changed InitialState, another version of .NET or of a library, and a rule that is not deterministic");
     }
 }

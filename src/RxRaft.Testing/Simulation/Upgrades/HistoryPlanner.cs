@@ -149,7 +149,7 @@ internal sealed class HistoryPlanner<TState>
 
         // Sometimes a command comes before a timer that is due, as after an outage.
         for (var i = 0; i < DueTimersPerCommand && random.NextBool(0.7); i++)
-            if (FindTimer(state, now) is ({ Ticks: 0 }, var command)) ApplyTimer(command);
+            if (FindTimer(state, now) is ({ Ticks: 0 }, var command)) Apply(command);
     }
 
     /// <summary>Fires the given number of timers, and more if a later timer reaches a new case.</summary>
@@ -163,17 +163,8 @@ internal sealed class HistoryPlanner<TState>
         foreach (var (passed, command, _) in timers.Take(needed.Append(usual).Max()))
         {
             now = Add(start, passed) with { Index = now.Index };
-            ApplyTimer(command);
+            Apply(command);
         }
-    }
-
-    private void ApplyTimer(ICommand<TState> command)
-    {
-        if (machine.FindRejection(command) is { } reason)
-            throw Violations.Create(TextFormat.Invariant($"GetNextTimer returns {machine.Describe(command)} at level {machine.Level}, ")
-                + $"so all later timers would wait: {reason}");
-
-        Apply(command);
     }
 
     /// <summary>Returns the timers that would fire if no client sent a command, each with its time from now.</summary>

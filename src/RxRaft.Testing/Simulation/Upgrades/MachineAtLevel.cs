@@ -71,6 +71,7 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
     {
         context = context with { FeatureLevel = level };
         var (json, description) = (Write(command), $"the command {Describe(command)} at {context.Index}");
+        RequireAcceptedTimers(state, description);
         var (next, outcome) = Execute(state, json, context);
         RequireLevel(States.Inspect(WriteState(next)));
         if (outcome.Result is { } result) RequireLevel(Results.Inspect(result));
@@ -94,6 +95,17 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
 
     public string WriteState(TState state) =>
         Violations.Require(() => States.Write(state), TextFormat.Invariant($"a state at level {level} cannot be written"));
+
+    /// <summary>A timer whose command is rejected blocks all later timers.</summary>
+    private void RequireAcceptedTimers(TState state, string description)
+    {
+        var timer = Violations.Require(() => stateMachine.GetNextTimer(state), $"before {description}, GetNextTimer throws");
+        foreach (var command in new[] { timer?.AtElapsedTime?.Command, timer?.AtWallClock?.Command }.OfType<ICommand<TState>>())
+            if (FindRejection(command) is { } reason)
+                throw Violations.Create(TextFormat.Invariant($"GetNextTimer returns {Describe(command)} at level {level}, ")
+                    + $"so all later timers would wait: {reason}. "
+                    + "Take the timers of a new command from a new member of the state, which UpgradeState fills");
+    }
 
     private MachineAtLevel<TState> At(int other) => new(stateMachine, other, checksDeterminism);
 

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Text;
 using System.Text.Json;
 
@@ -23,6 +24,11 @@ internal sealed class RecordedFormat<T>(ISerializer<T> serializer, ContractType 
     }
 
     public T Read(string json) => serializer.Deserialize(GetBytes(json));
+
+    /// <summary>Returns whether a serializer of the application has written a value.</summary>
+    public bool IsOwnFormat(string json) => type == ContractType.Custom || JsonText.IsBase64(json)
+        || (type.Form == ContractForm.Cases && JsonText.Parse(json) is { ValueKind: JsonValueKind.Object } named
+            && named.EnumerateObject().Any(command => type.Find(command.Name)?.Type == ContractType.Custom));
 
     /// <summary>Reads the stored data as a node does for its digests.</summary>
     public StoredData Inspect(string json) => StoredData.Inspect(GetBytes(json), type, level);

@@ -12,7 +12,11 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
 
     private readonly int level = machine.Level;
 
-    private int NewLevel => Math.Max(level + 1, stateMachine.MaxFeatureLevel);
+    /// <summary>The lowest level that cannot be released yet, because it has no recording.</summary>
+    private int NewLevel => stateMachine.MaxFeatureLevel + (files.Exists(stateMachine.MaxFeatureLevel) ? 1 : 0);
+
+    /// <summary>Whether a serializer of the application may write the new fields of a higher level. Then only the objects count.</summary>
+    private bool MayWriteNewFields => level < stateMachine.MaxFeatureLevel;
 
     private string OverrideRemedy =>
         NewLevel > stateMachine.MaxFeatureLevel ? TextFormat.Invariant($", and override MaxFeatureLevel to return {NewLevel}") : "";
@@ -27,10 +31,11 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
     /// <exception cref="PropertyViolationException">Today's code differs from the recording.</exception>
     public TState Run(LevelRecording recording)
     {
-        if (stateMachine.Contract.DescribeDifferences(recording.Contract, level) is { } differences)
+        if (stateMachine.Contract.DescribeDifferences(recording.Contract, level, NewLevel) is { } differences)
             throw CreateViolation(
                 TextFormat.Invariant($"the contract of level {level} has changed: {differences}"),
-                "declare the change as this message says, or undo it");
+                "declare the change as this message says, or undo it"
+                    + (level < stateMachine.MaxFeatureLevel ? ". To delete what a later level has removed, raise MinFeatureLevel" : ""));
 
         return recording.Histories.Select(Replay).ToList()[^1];
     }
@@ -43,6 +48,8 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
     private TState Replay(RecordedHistory history)
     {
         var state = CreateStart(history);
+        var hasOwnFormat = machine.States.IsOwnFormat(history.End);
+        var comparesStates = !hasOwnFormat || !MayWriteNewFields || HaveSameData(machine.WriteState(ReadState(history.End)), history.End);
         foreach (var (number, (context, json, recorded)) in history.Commands.Index())
         {
             var command = ReadCommand(json);
@@ -50,15 +57,14 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
             if (recorded.Result is { } result) Read(() => machine.Results.Read(result), $"the result of {description}");
 
             (state, var outcome) = machine.Apply(state, command, context);
-            if (machine.GetDigests(outcome) == machine.GetDigests(recorded) && FindResultMember(recorded, outcome) is null) continue;
-
-            var difference = DescribeException(recorded, outcome) ?? DescribeResult(recorded, outcome)
-                ?? DescribeChanges(recorded, outcome) ?? DescribeEnd(state, history, appliedCount: number + 1);
-            throw CreateViolation($"after {description}, {difference}", RuleRemedy);
+            var difference = DescribeException(recorded, outcome) ?? DescribeResult(recorded, outcome);
+            if (outcome.StateDigest != recorded.StateDigest && comparesStates)
+                difference ??= DescribeChanges(recorded, outcome) ?? DescribeEnd(state, history, appliedCount: number + 1);
+            if (difference is not null) throw CreateViolation($"after {description}, {difference}", RuleRemedy);
         }
 
         RequireState(ReadState(history.End), history.End, ChangedFormat, FormatRemedy);
-        if (JsonText.IsBase64(history.End)) RequireState(state, history.End, "after the last command", RuleRemedy);
+        if (hasOwnFormat) RequireState(state, history.End, "after the last command", RuleRemedy);
         return machine.RequireSnapshot(state);
     }
 
@@ -86,6 +92,8 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
 
         // Otherwise the nodes of the earlier release could misread what this one proposes.
         var written = machine.Write(command);
+        if (MayWriteNewFields && machine.Commands.IsOwnFormat(json)) return command;
+
         return machine.Commands.Inspect(written).Digest == machine.Commands.Inspect(json).Digest
             ? command
             : throw CreateViolation($"{description} is now written as {CommandText.ToOneLine(written)}", FormatRemedy);
@@ -99,15 +107,17 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
     private void RequireState(TState state, string recorded, string cause, string remedy)
     {
         var (states, json) = (machine.States, machine.WriteState(state));
-        var isOwnFormat = JsonText.IsBase64(json) || JsonText.IsBase64(recorded);
+        var isOwnFormat = states.IsOwnFormat(recorded);
         var member = isOwnFormat ? FindMember(ReadState(recorded), state) : null;
-        if (member is null && states.Inspect(json).Digest == states.Inspect(recorded).Digest) return;
+        if (member is null && ((isOwnFormat && MayWriteNewFields) || HaveSameData(json, recorded))) return;
 
         var difference = isOwnFormat
             ? $"{member ?? "the stored state"} differs"
             : Describe(JsonDifference.Find(recorded, states.DropRemovedMembers(json), "state"), _ => "absent");
         throw CreateViolation($"{cause}: {difference}", remedy);
     }
+
+    private bool HaveSameData(string state, string other) => machine.States.Inspect(state).Digest == machine.States.Inspect(other).Digest;
 
     private static string? DescribeException(CommandOutcome recorded, CommandOutcome outcome) =>
         (recorded.ExceptionType, outcome.ExceptionType) switch
@@ -124,15 +134,14 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
         if (machine.GetDigests(recorded).Result == machine.GetDigests(outcome).Result) return null;
         if ((recorded.Result, outcome.Result) is not ({ } old, { } current))
             return Describe([new("result", recorded.Result, outcome.Result)], _ => "a value that cannot be stored");
+        if (machine.Results.IsOwnFormat(old)) return MayWriteNewFields ? null : "the stored result differs";
 
-        return JsonText.IsBase64(old) || JsonText.IsBase64(current)
-            ? "the stored result differs"
-            : Describe(JsonDifference.Find(old, current, "result"), _ => "absent");
+        return Describe(JsonDifference.Find(old, current, "result"), _ => "absent");
     }
 
     /// <summary>Compares the objects of results that are not JSON, because their digests do not see values that change places.</summary>
     private string? FindResultMember(CommandOutcome recorded, CommandOutcome outcome) =>
-        (recorded.Result, outcome.Result) is ({ } old, { } current) && JsonText.IsBase64(old)
+        (recorded.Result, outcome.Result) is ({ } old, { } current) && machine.Results.IsOwnFormat(old)
             ? ValueDifference.Find(machine.Results.Read(old).Value, machine.Results.Read(current).Value, "result")
             : null;
 

@@ -5,15 +5,16 @@ namespace RxRaft;
 
 /// <summary>Says how the contract of a program differs from a recorded one, and what to write instead.</summary>
 /// <param name="level">The feature level of the recorded contract.</param>
-internal sealed class ContractComparison(int level)
+/// <param name="newLevel">The level that the remedies suggest for a change.</param>
+internal sealed class ContractComparison(int level, int newLevel)
 {
     private const int MaxNamedDifferences = 8;
 
     private readonly System.Collections.Generic.HashSet<(ContractType, ContractType)> compared = [];
 
-    private string AddedAttribute => TextFormat.Invariant($"[FeatureLevel(Added = {level + 1})]");
+    private string AddedAttribute => TextFormat.Invariant($"[FeatureLevel(Added = {newLevel})]");
 
-    private string RemovedAttribute => TextFormat.Invariant($"[FeatureLevel(Removed = {level + 1})]");
+    private string RemovedAttribute => TextFormat.Invariant($"[FeatureLevel(Removed = {newLevel})]");
 
     /// <summary>Returns one sentence for each difference; null if there is none.</summary>
     public string? Describe(ContractType recorded, ContractType own)
@@ -68,11 +69,16 @@ internal sealed class ContractComparison(int level)
                     + $"Keep the old declaration with {RemovedAttribute}, and add a new one with {AddedAttribute}",
             ];
 
-        var differences = recorded.Type is null ? [] : CompareParts(recorded.Type, own.Type!, path, owner);
-        return recorded.Default == own.Default ? differences : differences.Prepend(
-            $"{owner} was {DescribeDefault(recorded)}, and is now {DescribeDefault(own)}: restore its default and its attributes");
+        if (recorded.Default != own.GetDefault(level))
+            return [$"{owner} was {Describe(recorded.Default)}, and is now {Describe(own.GetDefault(level))}: undo that change"];
+        if (HaveChangedPlaces(recorded.TupleNames?.Split(',') ?? [], own.TupleNames?.Split(',') ?? []))
+            return [$"{owner} is a tuple, which is stored by position: restore the order {recorded.TupleNames}"];
+
+        return recorded.Type is null ? [] : CompareParts(recorded.Type, own.Type!, path, owner);
     }
 
-    private static string DescribeDefault(ContractPart part) =>
-        part.Default is null ? "always written" : $"left out if it is {part.Default}";
+    private static bool HaveChangedPlaces(string[] recorded, string[] own) =>
+        own.Where((name, position) => name is not "" && name != recorded.ElementAtOrDefault(position)).Any(recorded.Contains);
+
+    private static string Describe(string? omittedValue) => omittedValue is null ? "always written" : $"left out if it is {omittedValue}";
 }

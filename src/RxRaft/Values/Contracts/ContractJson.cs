@@ -14,7 +14,7 @@ namespace RxRaft;
 /// </remarks>
 internal static class ContractJson
 {
-    private const string KindName = "$", Reference = "as ", BeforeDefault = " = ";
+    private const string KindName = "$", Reference = "as ", BeforeDefault = " = ", BeforeTuple = " with the items ";
     private const int MaxDepth = 1_000;
 
     public static string Write(ContractType root, int level)
@@ -38,7 +38,7 @@ internal static class ContractJson
             writer.WriteString(KindName, type.Kind);
             foreach (var part in type.GetParts(level))
             {
-                writer.WritePropertyName(part.Key);
+                writer.WritePropertyName(part.GetKey(level) + (part.TupleNames is null ? "" : BeforeTuple + part.TupleNames));
                 WriteType(writer, part.Type, Combine(path, part.Name));
             }
 
@@ -70,10 +70,16 @@ internal static class ContractJson
 
         ContractPart ReadPart(JsonProperty member, string path)
         {
-            var key = member.Name.Split(BeforeDefault, count: 2);
-            return new(key[0], ReadType(member.Value, Combine(path, key[0]))) { Default = key.ElementAtOrDefault(1) };
+            var label = member.Name.Split(BeforeTuple, count: 2);
+            var key = label[0].Split(BeforeDefault, count: 2);
+            return new(key[0], ReadType(member.Value, Combine(path, key[0])))
+            {
+                Default = key.ElementAtOrDefault(1),
+                TupleNames = label.ElementAtOrDefault(1),
+            };
         }
     }
 
-    public static string Combine(string path, string name) => path is "" ? name : $"{path}.{name}";
+    public static string Combine(string path, string name) =>
+        path is "" ? name : name.Contains('.') ? $"{path}['{name}']" : $"{path}.{name}";
 }

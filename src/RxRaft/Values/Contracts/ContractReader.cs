@@ -1,5 +1,7 @@
+using System.Collections;
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -32,7 +34,16 @@ internal sealed class ContractReader
     }
 
     public static FeatureLevelAttribute GetLevels(MemberInfo declaration) =>
-        declaration.GetCustomAttribute<FeatureLevelAttribute>() ?? FeatureLevelAttribute.Always;
+        declaration.GetCustomAttribute<FeatureLevelAttribute>(inherit: false) ?? FeatureLevelAttribute.Always;
+
+    /// <summary>Returns whether a member or a value of a type has a <see cref="FeatureLevelAttribute"/>.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
+    public static bool DeclaresLevels(Type type)
+    {
+        var parameters = type.GetConstructors().SelectMany(constructor => constructor.GetParameters());
+        return type.GetFields().Concat<ICustomAttributeProvider>(type.GetProperties()).Concat(parameters)
+            .Any(member => member.IsDefined(typeof(FeatureLevelAttribute), inherit: false));
+    }
 
     private static ContractType Create(ContractForm form, string kind, params ContractPart[] parts) => new(form, kind) { Parts = parts };
 
@@ -59,17 +70,21 @@ internal sealed class ContractReader
     {
         var (type, converter) = (info.Type, info.Converter);
         if (Nullable.GetUnderlyingType(type) is { } underlying) return DescribeNullable(underlying, numbers);
-        if (type.IsEnum) return (new(ContractForm.Enum, "enum"), () => ReadEnumValues(info));
+        if (type.IsEnum) return (new(ContractForm.Enum, "enum") { Declaration = type }, () => ReadEnumValues(info));
         if (info.Kind == JsonTypeInfoKind.Object)
             return (
-                new(ContractForm.Object, "object") { Discriminator = info.PolymorphismOptions?.TypeDiscriminatorPropertyName },
+                new(ContractForm.Object, "object")
+                {
+                    Declaration = type,
+                    Discriminator = info.PolymorphismOptions?.TypeDiscriminatorPropertyName,
+                },
                 () => ReadMembers(info).Concat(ReadDerivedTypes(info)));
         if (converter is ICaseConverter union) return (new(ContractForm.Cases, "one of"), () => ReadCases(union));
 
         Type[] items = info.ElementType is { } element ? (info.KeyType is { } key ? [key, element] : [element])
             : LanguageExtConverters.Contains(converter) ? LanguageExtConverters.GetItemTypes(type)
             : CollectionConverters.Contains(converter) ? type.GenericTypeArguments
-            : [];
+            : FindItemsOfWrapper(type);
         return items switch
         {
             [var item] => (CreateCollection(info, isMap: false), () => [new("item", Get(item, numbers))]),
@@ -78,6 +93,10 @@ internal sealed class ContractReader
             _ => (CreateScalar(info, numbers), () => []),
         };
     }
+
+    /// <summary>The converter of a collection such as <c>EquatableList&lt;T&gt;</c> usually leaves the items to System.Text.Json.</summary>
+    private static Type[] FindItemsOfWrapper(Type type) =>
+        !ValueShape.IsLibraryType(type) && type.IsAssignableTo(typeof(IEnumerable)) ? type.GenericTypeArguments : [];
 
     private (ContractType, Func<IEnumerable<ContractPart>>) DescribeNullable(Type underlying, JsonNumberHandling? numbers) =>
         !underlying.IsEnum && FallbackContracts.IsScalar(underlying)
@@ -92,15 +111,23 @@ internal sealed class ContractReader
             && (numbers ?? options.NumberHandling).HasFlag(JsonNumberHandling.WriteAsString);
 
         // A generated context wraps some converters of the application in one of System.Text.Json.
-        var kind = isKnown && ValueShape.IsLibraryType(info.Type) ? info.Type.Name.Split('`')[0] : ContractType.Custom.Kind;
-        return new(ContractForm.Scalar, isNumberText ? $"{kind} as text" : kind);
+        if (!isKnown || !ValueShape.IsLibraryType(info.Type)) return CreateCustom(info.Type);
+
+        return new(ContractForm.Scalar, info.Type.Name.Split('`')[0] + (isNumberText ? " as text" : ""));
     }
+
+    private static ContractType CreateCustom(Type type) => new(ContractForm.Scalar, ContractType.Custom.Kind) { Declaration = type };
 
     private static ContractType CreateCollection(JsonTypeInfo info, bool isMap)
     {
         var type = info.Type;
         if (ValueShape.IsOneOf(type, typeof(Option<>))) return new(ContractForm.List, "option");
-        if (isMap && LanguageExtConverters.Contains(info.Converter)) return new(ContractForm.Map, "list of pairs");
+
+        var pairNames = (info.Options.ConvertName("Item1"), info.Options.ConvertName("Item2"));
+        if (isMap && LanguageExtConverters.Contains(info.Converter))
+            return new(ContractForm.Map, "list of pairs") { PairNames = pairNames };
+        if (info.Kind == JsonTypeInfoKind.None && !ValueShape.IsLibraryType(type))
+            return new(isMap ? ContractForm.Map : ContractForm.Set, "custom collection") { Declaration = type, PairNames = pairNames };
 
         var isList = type.IsInterface
             ? type.Name.Contains("List", StringComparison.Ordinal) || ValueShape.IsOneOf(type, typeof(IImmutableQueue<>))
@@ -109,10 +136,13 @@ internal sealed class ContractReader
 
         // Behind an interface, a collection may be written with a CollectionLabel, which the reader of a class does not expect.
         var mayHaveLabel = type.IsInterface && CollectionConverters.Contains(info.Converter);
-        return new(form, mayHaveLabel ? $"{kind} ({type.Name.Split('`')[0]})" : kind);
+        return new(form, mayHaveLabel ? $"{kind} ({type.Name.Split('`')[0]})" : kind) { PairNames = pairNames };
     }
 
-    /// <remarks>The values of .NET's own enums are left out, because a new version of .NET can add values.</remarks>
+    /// <remarks>
+    /// The values of .NET's own enums are left out, because a new version of .NET can add values.
+    /// So is a value that is stored as its number, because every release can read and write it.
+    /// </remarks>
     private static IEnumerable<ContractPart> ReadEnumValues(JsonTypeInfo info)
     {
         if (ValueShape.IsLibraryType(info.Type)) yield break;
@@ -120,6 +150,8 @@ internal sealed class ContractReader
         foreach (var value in EnumNames.For(info.Type).StoredValues)
         {
             var written = JsonSerializer.SerializeToElement(value.Value, info);
+            if (written.ValueKind == JsonValueKind.String && written.ValueEquals(EnumNames.FormatNumber(value.Bits))) continue;
+
             var meaning = written.ValueKind == JsonValueKind.String ? null : new ContractType(ContractForm.Scalar, value.Name);
             yield return new(written.ToString(), meaning) { Source = $"{info.Type.Name}.{value.Field.Name}", Levels = value.Levels };
         }
@@ -130,12 +162,15 @@ internal sealed class ContractReader
         where property is { Get: not null, IsExtensionData: false }
         let type = property.CustomConverter is null || CollectionConverters.Contains(property.CustomConverter)
             ? Get(property.PropertyType, property.NumberHandling ?? info.NumberHandling)
-            : ContractType.Custom
+            : CreateCustom(property.PropertyType)
         select new ContractPart(property.Name, type)
         {
             Source = $"{info.Type.Name.Split('`')[0]}.{(property.AttributeProvider as MemberInfo)?.Name ?? property.Name}",
             Levels = StoredMembers.GetLevels(property),
             Default = StoredMembers.DescribeOmittedValue(info, property),
+            TupleNames = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<TupleElementNamesAttribute>() is { } tuples
+                ? string.Join(',', tuples.TransformNames)
+                : null,
             IsMember = true,
         };
 

@@ -52,10 +52,25 @@ internal sealed record ContractPart(string Name, ContractType? Type)
     /// <summary>The highest level that its attribute names.</summary>
     public int HighestLevel => Levels.Removed == FeatureLevelAttribute.Never ? Levels.Added : Levels.Removed;
 
-    /// <summary>Its name in a contract.</summary>
-    public string Key => Default is null ? Name : $"{Name} = {Default}";
+    /// <summary>The C# names of the items of the tuples in a member, with commas between them; null if it has none.</summary>
+    /// <remarks>Tuples are stored by position. So these names may change, but must not change places.</remarks>
+    public string? TupleNames { get; init; }
 
     public bool ExistsAt(int level) => Levels.Added <= level && level < Levels.Removed;
+
+    /// <summary>Returns <see cref="Default"/> for a contract. An object or array gives the digest of its stored data.</summary>
+    public string? GetDefault(int level) => Default is ['{' or '[', _, _, ..]
+        ? TextFormat.Invariant($"the value {(uint)InspectDefault(level).Digest:x8}")
+        : Default;
+
+    /// <summary>Returns a value or type in the default that is removed before this member; null if there is none.</summary>
+    public ContractPart? FindRemovedDefault() => Default is ['"' or '{' or '[', ..]
+        && InspectDefault(level: 1).RemovedPart is { } removed && removed.Levels.Removed < Levels.Removed ? removed : null;
+
+    /// <summary>Returns its name and its default.</summary>
+    public string GetKey(int level) => Default is null ? Name : $"{Name} = {GetDefault(level)}";
+
+    private StoredData InspectDefault(int level) => StoredData.Inspect(Encoding.UTF8.GetBytes(Default!), Type!, level);
 }
 
 /// <summary>The stored structure of a type at all feature levels. It does not depend on the C# names of the application's types.</summary>
@@ -82,21 +97,28 @@ internal sealed class ContractType(ContractForm form, string kind)
     /// <summary>The member that names a derived type; null if there is none. Such a type's part is named like <c>$type=card</c>.</summary>
     public string? Discriminator { get; init; }
 
+    public ulong? DiscriminatorHash => Discriminator is null ? null : HashName(Discriminator);
+
+    /// <summary>The names of the two members of <see cref="Pair"/>.</summary>
+    public (string Key, string Value) PairNames { get; init; }
+
+    /// <summary>The C# type of an object, of an enum, or of a value with the application's converter; otherwise null.</summary>
+    public Type? Declaration { get; init; }
+
     /// <summary>The highest level that it or any type in it declares.</summary>
     public int HighestLevel => highestLevel > 0
         ? highestLevel
         : highestLevel = FindAllParts().Select(part => part.HighestLevel).Append(1).Max();
 
     /// <summary>The form of an entry of a map that is written as an array: see <see cref="JsonPair{TKey, TValue}"/>.</summary>
-    public ContractType Pair =>
-        field ??= new(ContractForm.Object, "object") { Parts = [new("Item1", Parts[0].Type), new("Item2", Parts[1].Type)] };
+    public ContractType Pair => field ??=
+        new(ContractForm.Object, "object") { Parts = [new(PairNames.Key, Parts[0].Type), new(PairNames.Value, Parts[1].Type)] };
 
-    private ILookup<ulong, ContractPart> ByNameHash =>
-        field ??= Parts.ToLookup(part => StableHash.Compute(Encoding.UTF8.GetBytes(part.Name)));
+    private ILookup<ulong, ContractPart> ByNameHash => field ??= Parts.ToLookup(part => HashName(part.Name));
 
     public IEnumerable<ContractPart> GetParts(int level) => Parts.Where(part => part.ExistsAt(level));
 
-    public ContractPart? Find(string name) => Find(StableHash.Compute(Encoding.UTF8.GetBytes(name)));
+    public ContractPart? Find(string name) => Find(HashName(name));
 
     /// <param name="nameHash">The hash of the name in UTF-8.</param>
     public ContractPart? Find(ulong nameHash) => ByNameHash[nameHash].FirstOrDefault();
@@ -120,8 +142,10 @@ internal sealed class ContractType(ContractForm form, string kind)
     /// <remarks>Two C# types with the same structure give the same hash as one type that is used twice.</remarks>
     public ulong GetHash(int level) => GetHash(level, HashDepth);
 
+    private static ulong HashName(string name) => StableHash.Compute(Encoding.UTF8.GetBytes(name));
+
     private ulong GetHash(int level, int depth) => depth == 0 || Parts is [] ? StableHash.Compute(Kind) : hashes.GetOrAdd(
         (level, depth),
         _ => GetParts(level).Aggregate(StableHash.Compute(Kind), (hash, part) =>
-            StableHash.Add(StableHash.Add(hash, StableHash.Compute(part.Key)), part.Type?.GetHash(level, depth - 1) ?? 0)));
+            StableHash.Add(StableHash.Add(hash, StableHash.Compute(part.GetKey(level))), part.Type?.GetHash(level, depth - 1) ?? 0)));
 }

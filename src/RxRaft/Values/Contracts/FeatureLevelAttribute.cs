@@ -13,8 +13,7 @@ namespace RxRaft;
 /// </para>
 /// </remarks>
 [AttributeUsage(
-    AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Parameter,
-    Inherited = false)]
+    AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Parameter)]
 public sealed class FeatureLevelAttribute : Attribute
 {
     internal const int Never = int.MaxValue;

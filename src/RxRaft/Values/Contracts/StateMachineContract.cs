@@ -69,7 +69,8 @@ internal sealed class StateMachineContract
     public ulong GetStateHash(int level) => State.GetHash(level);
 
     /// <summary>Returns one sentence for each difference from a recorded contract, with its remedy; null if there is none.</summary>
+    /// <param name="newLevel">The level that the remedies suggest; by default the next one.</param>
     /// <exception cref="System.Text.Json.JsonException">The text is not a contract.</exception>
-    public string? DescribeDifferences(string recordedJson, int level) =>
-        new ContractComparison(level).Describe(ContractJson.Read(recordedJson), root);
+    public string? DescribeDifferences(string recordedJson, int level, int? newLevel = null) =>
+        new ContractComparison(level, newLevel ?? level + 1).Describe(ContractJson.Read(recordedJson), root);
 }

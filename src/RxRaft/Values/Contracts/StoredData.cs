@@ -68,8 +68,9 @@ internal sealed class StoredData : IBufferWriter<byte>
     /// <summary>Returns a sentence with a remedy if the value uses something that is added above a level; otherwise null.</summary>
     public string? DescribeEarlyUse(int activeLevel) => AddedPart is { Levels.Added: var added } part && added > activeLevel
         ? TextFormat.Invariant($"{part.Source} is added at feature level {added}, but is used at level {activeLevel}: ")
-            + (part.IsMember ? $"give it another value than {part.Default}" : "use it")
+            + (part.IsMember ? $"change it from its default {part.Default}" : "use it")
             + TextFormat.Invariant($" only if context.FeatureLevel >= {added}, and not in InitialState")
+            + (part.Type?.Kind == nameof(Decimal) ? ". A computed 0.00 is stored differently from 0" : "")
         : null;
 
     /// <summary>Returns a sentence with a remedy if the value uses something that is removed at a level or below; otherwise null.</summary>
@@ -145,9 +146,9 @@ internal sealed class StoredData : IBufferWriter<byte>
                 scope = Open(WithoutNull(scope.Next), isArray: token == JsonTokenType.StartArray);
                 break;
             case JsonTokenType.EndObject or JsonTokenType.EndArray:
-                var content = scope.Digest;
+                var (end, content) = scope.IsLabel ? scope.LastValue : (token, scope.Digest);
                 scope = outer.Pop();
-                AddValue(token, content);
+                AddValue(end, content);
                 break;
             case JsonTokenType.Null when scope.Type?.Form != ContractForm.Map && scope.Name is not null && !scope.HasDefault:
                 break;
@@ -161,10 +162,11 @@ internal sealed class StoredData : IBufferWriter<byte>
     private static ContractType? WithoutNull(ContractType? type) => type?.Form == ContractForm.Nullable ? type.Parts[0].Type : type;
 
     /// <remarks>An array at a place where the contract declares none contains the failures of a <c>Validation</c>.</remarks>
-    private static Scope Open(ContractType? type, bool isArray) => !isArray ? new() { Type = type } : type?.Form switch
+    private static Scope Open(ContractType? type, bool isArray) => (isArray, type?.Form) switch
     {
-        ContractForm.List or ContractForm.Set => new() { Next = type.Parts[0].Type, IsOrdered = type.Form == ContractForm.List },
-        ContractForm.Map => new() { Type = type, Next = type.Pair },
+        (false, var form) => new() { Type = type, IsLabel = form is ContractForm.List or ContractForm.Set && type!.Declaration is null },
+        (_, ContractForm.List or ContractForm.Set) => new() { Next = type!.Parts[0].Type, IsOrdered = type.Form == ContractForm.List },
+        (_, ContractForm.Map) => new() { Type = type, Next = type!.Pair },
         _ => new() { Next = type },
     };
 
@@ -175,7 +177,7 @@ internal sealed class StoredData : IBufferWriter<byte>
         scope.Name = hash;
         scope.IsRemoved = part is { IsMember: true } && part.Levels.Removed <= level;
         scope.HasDefault = part?.Default is not null;
-        scope.NamesType = part is null && type?.Discriminator is { } discriminator && Ascii.Equals(name, discriminator);
+        scope.NamesType = part is null && type?.DiscriminatorHash == hash;
         scope.Next = type?.Form switch
         {
             ContractForm.Map => type.Parts[1].Type,
@@ -190,7 +192,7 @@ internal sealed class StoredData : IBufferWriter<byte>
     {
         if (scope is { Type.Form: ContractForm.Map, Name: null })
         {
-            scope.Next = scope.Type;        // the text is a CollectionLabel
+            (scope.Next, scope.IsLabel) = (scope.Type, scope.Type.Declaration is null);        // the text is a CollectionLabel
         }
         else if (scope.NamesType)
         {
@@ -222,6 +224,7 @@ internal sealed class StoredData : IBufferWriter<byte>
     {
         if (scope.IsRemoved) return;
 
+        scope.LastValue = (token, content);
         var item = StableHash.Add(scope.Name ?? 0, StableHash.Add((ulong)token, content));
         scope.Digest = ValueDigest.AddItem(scope.Digest, item, scope.IsOrdered);
     }
@@ -246,6 +249,11 @@ internal sealed class StoredData : IBufferWriter<byte>
 
         /// <summary>Whether the value of that member names a derived type.</summary>
         public bool NamesType;
+
+        /// <summary>Whether it only wraps a collection with its class. Then only its last value counts.</summary>
+        public bool IsLabel;
+
+        public (JsonTokenType Token, ulong Content) LastValue;
 
         public bool IsOrdered;
 

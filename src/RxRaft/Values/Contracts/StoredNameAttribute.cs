@@ -6,6 +6,6 @@ namespace RxRaft;
 [AttributeUsage(AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Parameter)]
 public sealed class StoredNameAttribute(string name) : Attribute
 {
-    /// <summary>The name before the rename. For a member, the naming policy of the state machine's options is applied to it.</summary>
+    /// <summary>Exactly the name that was stored before the rename. No naming policy applies to it.</summary>
     public string Name => name;
 }

@@ -38,7 +38,7 @@ internal sealed class EnumNames : JsonConverter<object>
         byBits = StoredValues.ToDictionary(value => value.Bits);
         if (byName.Count < all.Count) throw new InvalidOperationException($"Two values of {type.Name} have the same stored name");
 
-        bool IsCombination(ulong bits) => bits != 0 && Combine(all.Where(flag => flag.Bits != bits && (flag.Bits & ~bits) == 0)) == bits;
+        bool IsCombination(ulong bits) => Combine(all.Where(flag => flag.Bits != bits && (flag.Bits & ~bits) == 0)) == bits;
     }
 
     /// <summary>The values whose names are written. Aliases and combinations of flags are left out.</summary>
@@ -46,9 +46,12 @@ internal sealed class EnumNames : JsonConverter<object>
 
     public static EnumNames For(Type type) => Converters.GetOrAdd(type, static type => new(type));
 
-    /// <summary>Returns whether a converter is a <see cref="JsonStringEnumConverter"/>, which this class replaces.</summary>
-    public static bool Replaces(Type? converter) => converter is not null
-        && (converter == typeof(JsonStringEnumConverter) || ValueShape.IsOneOf(converter, typeof(JsonStringEnumConverter<>)));
+    /// <summary>Returns whether a converter is one of System.Text.Json for enums, as for an HTTP API. This class takes its place.</summary>
+    public static bool Replaces(Type? converter) => converter is not null && (converter == typeof(JsonStringEnumConverter)
+        || ValueShape.IsOneOf(converter, typeof(JsonStringEnumConverter<>), typeof(JsonNumberEnumConverter<>))
+        || Replaces(converter.BaseType));
+
+    public static string FormatNumber(ulong bits) => TextFormat.Invariant($"{(long)bits}");
 
     public override bool CanConvert(Type typeToConvert) => WithoutNull(typeToConvert) == type;
 
@@ -88,7 +91,7 @@ internal sealed class EnumNames : JsonConverter<object>
         var flags = FindFlags(bits);
         var rest = bits & ~Combine(flags);
         var names = flags.Select(flag => flag.Name);
-        return string.Join(Separator, rest == 0 && bits != 0 ? names : names.Append(TextFormat.Invariant($"{(long)rest}")));
+        return string.Join(Separator, rest == 0 && bits != 0 ? names : names.Append(FormatNumber(rest)));
     }
 
     private List<EnumValue> FindFlags(ulong bits) => [.. StoredValues.Where(flag => isFlags && flag.Bits != 0 && (flag.Bits & ~bits) == 0)];
@@ -106,7 +109,8 @@ internal sealed class EnumNames : JsonConverter<object>
 
     /// <remarks>A number that has a name here is refused, because it may mean a different value in the program that wrote it.</remarks>
     private Enum FromNumber(ulong bits) => byBits.ContainsKey(bits) || FindFlags(bits) is [_, ..]
-        ? throw new JsonException(TextFormat.Invariant($"{type.Name} is stored by name, but the JSON has the number {(long)bits}"))
+        ? throw new JsonException($"{type.Name} is stored by name, but the JSON has the number {FormatNumber(bits)}. If an earlier release "
+            + $"had no name for that value, give it [StoredName(\"{FormatNumber(bits)}\")] instead of a feature level")
         : ToEnum(bits);
 
     private Enum ToEnum(ulong bits) => (Enum)Enum.ToObject(type, bits);

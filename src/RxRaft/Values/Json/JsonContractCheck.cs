@@ -233,6 +233,8 @@ internal sealed class JsonContractCheck
         problems.AddRange(restored.Where(property => StoredMembers.LacksDefault(contract, property)).Select(property =>
             $"{path}.{GetName(property)} has a [FeatureLevel], so it is null in the data of other levels: declare it as nullable"
             + (contract.OriginatingResolver is JsonSerializerContext ? "" : ", or as a property with an initial value")));
+        problems.AddRange(restored.Where(property => StoredMembers.HasChangingDefault(contract, property))
+            .Select(property => $"{path}.{GetName(property)} has a [FeatureLevel], so its default must be constant: use null instead"));
 
         var members = DataMember.FindAll(contract.Type);
         var unrestored = members.Where(member => !restored.Any(property => member.HasName(GetName(property)))).ToList();

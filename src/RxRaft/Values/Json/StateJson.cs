@@ -70,6 +70,7 @@ internal static class StateJson
             .WithAddedModifier(StoredMembers.Configure);
         if (isForState)
         {
+            copy.RespectNullableAnnotations = false;        // a later release may have made a member nullable
             if (copy.MaxDepth == 0) copy.MaxDepth = DefaultStateDepth;
             copy.Converters.Add(new ExactStringConverter());
             copy.Converters.Add(new ExactCharConverter());

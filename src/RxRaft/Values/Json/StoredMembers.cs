@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
@@ -42,14 +43,17 @@ internal static class StoredMembers
     {
         if (!IsOmittedAtDefault(contract, property)) return null;
 
-        // The default of a struct cannot always be serialized. An enum's default is serialized, because reordering can change it.
-        var value = GetMissingValue(contract, property);
-        if (value is null) return "null";
-        if (IsSame(value, GetZero(property)) && !FallbackContracts.IsScalar(property.PropertyType)) return "default";
+        if (GetMissingValue(contract, property) is not { } value) return "null";
+        if (property.CustomConverter is not null) return IsSame(value, GetZero(property)) ? "default" : "its initial value";
 
-        return property.CustomConverter is null
-            ? JsonSerializer.Serialize(value, contract.Options.GetTypeInfo(property.PropertyType))
-            : "its initial value";
+        try
+        {
+            return JsonSerializer.Serialize(value, contract.Options.GetTypeInfo(property.PropertyType));
+        }
+        catch (Exception) when (IsSame(value, GetZero(property)))
+        {
+            return "default";       // some structs cannot write it, such as ImmutableArray
+        }
     }
 
     /// <summary>Returns whether a member may be left out, although the value that it then gets could depend on other members.</summary>
@@ -61,9 +65,13 @@ internal static class StoredMembers
     public static bool LacksDefault(JsonTypeInfo contract, JsonPropertyInfo property) =>
         GetLevels(property) != FeatureLevelAttribute.Always && !property.IsGetNullable && GetMissingValue(contract, property) is null;
 
+    /// <summary>Returns whether a member is left out at a default that is different each time, such as a new id.</summary>
+    public static bool HasChangingDefault(JsonTypeInfo contract, JsonPropertyInfo property) =>
+        GetLevels(property).Added > 1 && !IsSame(GetMissingValue(contract, property), GetMissingValue(contract, property));
+
     private static void Configure(JsonTypeInfo contract, JsonPropertyInfo property)
     {
-        if (FindAttribute<StoredNameAttribute>(property) is { } stored) property.Name = contract.Options.ConvertName(stored.Name);
+        if (FindAttribute<StoredNameAttribute>(property) is { } stored) property.Name = stored.Name;
         if (EnumNames.Replaces(FindAttribute<JsonConverterAttribute>(property)?.ConverterType)) property.CustomConverter = null;
 
         var isOmitted = IsOmittedAtDefault(contract, property);
@@ -128,9 +136,14 @@ internal static class StoredMembers
     {
         (null, _) or (_, null) => missing == value,
         (string or bool or int or long or Enum, _) => missing.Equals(value),
-        (IEnumerable, _) => IsEmpty(missing) == IsEmpty(value) && ValueDigest.Compute(missing) == ValueDigest.Compute(value),
+        (IEnumerable, _) => IsEmpty(missing) == IsEmpty(value) && IsUnset(missing) == IsUnset(value)
+            && ValueDigest.Compute(missing) == ValueDigest.Compute(value),
         _ => (missing is not ValueType || missing.Equals(value)) && ValueDigest.Compute(missing) == ValueDigest.Compute(value),
     };
+
+    /// <summary>Returns whether a collection is the default of <see cref="ImmutableArray{T}"/>, which throws unlike an empty one.</summary>
+    private static bool IsUnset(object collection) => ValueShape.IsOneOf(collection.GetType(), typeof(ImmutableArray<>))
+        && collection.Equals(RuntimeHelpers.GetUninitializedObject(collection.GetType()));
 
     /// <summary>Returns whether a collection is empty. This check avoids computing the digest of a large collection.</summary>
     private static bool IsEmpty(object collection) =>

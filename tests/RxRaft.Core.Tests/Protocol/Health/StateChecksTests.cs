@@ -51,7 +51,7 @@ public class StateChecksTests
 
     [Fact]
     public void Digests_of_other_indexes_contracts_and_of_non_members_are_not_compared() => Assert.All(
-        [(S2, Other with { LastApplied = At(1, 6) }), (S2, Of(Orders with { Contract = 2, Value = 8, Data = 8 })), (S4, Other)],
+        [(S2, Other with { LastApplied = At(1, 6) }), (S2, Of(Orders with { Contract = 2, Schema = 9, Value = 8, Data = 8 })), (S4, Other)],
         report => Assert.Empty(Report(Compute(Given.Follower(), Own), report.Item1, report.Item2).Alarms));
 
     [Fact]

@@ -35,6 +35,17 @@ public sealed class RecordedContractTests
     }
 
     [Fact]
+    public void Level_waits_while_the_states_of_members_differ()
+    {
+        var diverged = leader with { StateCheck = leader.StateCheck with { Different = leader.StateCheck.Different.Add(S3) } };
+
+        var waiting = Deploy(diverged, 10, 20).RunUpgrade();
+
+        Assert.Equal((1, 10UL), GetRecorded(waiting));
+        Assert.Contains("the states of the nodes differ", (string)UpgradeText.DescribeProgress(waiting));
+    }
+
+    [Fact]
     public void Accepted_contract_is_recorded_only_when_all_members_have_it_and_none_holds_upgrades()
     {
         var accepted = Deploy(leader, 11);

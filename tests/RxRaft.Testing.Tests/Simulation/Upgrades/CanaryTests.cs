@@ -76,7 +76,7 @@ public sealed class CanaryTests : IDisposable
         test.Advance(2);
 
         test.Deploy(new Wallet(), S3);
-        Assert.Contains("after a rollback, start it once with CheckReplay=false", GetStopMessage(S3), StringComparison.Ordinal);
+        Assert.Contains("other nodes run, start it once with CheckReplay=false", GetStopMessage(S3), StringComparison.Ordinal);
 
         test.ConfigureNode = node => node with { Protocol = node.Protocol with { CheckReplay = false } };
         test.Deploy(new Wallet(), S3);

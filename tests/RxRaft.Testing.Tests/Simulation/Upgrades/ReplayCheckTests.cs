@@ -71,9 +71,23 @@ public sealed class ReplayCheckTests : IDisposable
         old.Deploy(services => Register(services, setsNote: true), S3);
 
         Assert.Contains(old.Cluster[S3].Status.Alarms, alarm => alarm.Message.Contains("Note is added at", StringComparison.Ordinal));
-        static void Register(IServiceCollection services, bool setsNote) =>
-            services.AddRaft(raft => raft.Protocol = raft.Protocol with { HoldUpgrades = true }).AddStateMachine(new Plans(setsNote));
     }
+
+    [Fact]
+    public void Member_that_all_nodes_use_before_its_level_raises_an_alarm_and_leaves_the_rollback_open()
+    {
+        using var held = new VirtualCluster(services => Register(services, setsNote: true));
+        held.Call(S1, (IRaftClient<Plan> client) => client.ProposeAsync(new Touch()));
+        held.Advance(2);
+        Assert.Contains("Note is added at", Assert.Single(held.Cluster[S3].Status.Alarms).Message, StringComparison.Ordinal);
+
+        held.Deploy(services => Register(services, setsNote: false), S1, S2, S3);
+
+        Assert.DoesNotContain(held.Cluster[S1].Status.Alarms, alarm => alarm.Kind == AlarmKind.ApplyStopped);
+    }
+
+    private static void Register(IServiceCollection services, bool setsNote) =>
+        services.AddRaft(raft => raft.Protocol = raft.Protocol with { HoldUpgrades = true }).AddStateMachine(new Plans(setsNote));
 
     [Fact]
     public void Changed_rule_of_a_named_state_machine_is_noticed()

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Tests;
@@ -12,6 +13,20 @@ public sealed class ContractTests
     private enum Stage { Paid, [FeatureLevel(Added = 2)] OnHold, [StoredName("Open")] New }
 
     private enum Extended { Open, OnHold, Paid }
+
+    private enum Reordered { Paid, Open }
+
+    [Flags]
+    private enum Rights { Read = 1 }
+
+    [Flags]
+    private enum NamedRights { None = 0, Read = 1 }
+
+    private enum Shipping { [FeatureLevel(Removed = 3)] Standard, Express }
+
+    private enum Counted { One = 1 }
+
+    private enum NamedCounted { [StoredName("0")] Unknown, One }
 
     [Fact]
     public void Contract_is_readable_and_has_no_name_of_a_type_of_the_application() => Assert.Equal(
@@ -73,6 +88,37 @@ public sealed class ContractTests
         AssertDiffers<Added, OtherDefault>("was left out if it is 5, and is now left out if it is 6", level: 2);
 
     [Fact]
+    public void Only_the_stored_data_of_a_default_counts()
+    {
+        Assert.Null(Of<Limited<MaxFirst>>().DescribeDifferences(Of<Limited<MinFirst>>().ToJson(2), 2));
+        AssertDiffers<Limited<Marked<Status>>, Limited<Marked<Reordered>>>("Limited.Limits was left out if it is the value", level: 2);
+    }
+
+    [Fact]
+    public void Items_of_a_tuple_may_be_renamed_but_must_not_change_places()
+    {
+        AssertSame<Ranged, RenamedRange>();
+        Assert.Contains("restore the order Min,Max", Of<SwappedRange>().DescribeDifferences(Of<Ranged>().ToJson(1), 1));
+    }
+
+    [Fact]
+    public void Name_for_no_flags_or_for_a_stored_number_needs_no_level() => AssertSame<(Rights, Counted), (NamedRights, NamedCounted)>();
+
+    [Fact]
+    public void Items_of_a_collection_with_its_own_converter_are_part_of_the_contract() =>
+        AssertDiffers<Wrapper<Status>, Wrapper<Extended>>("Extended.OnHold is new");
+
+    [Fact]
+    public void Level_that_only_a_converter_sees_is_refused() => Assert.Contains(
+        "Stage has a [FeatureLevel], which has no effect",
+        Assert.Throws<ArgumentException>(Machine<Converted>().RequireValidFeatureLevels).Message);
+
+    [Fact]
+    public void Default_of_an_added_member_cannot_be_removed() => Assert.Contains(
+        "Shipping.Standard is removed, but it is the default of Shipped.By",
+        Assert.Throws<ArgumentException>(Machine<Shipped>().RequireValidFeatureLevels).Message);
+
+    [Fact]
     public void Highest_level_follows_from_the_attributes()
     {
         Assert.Equal(1, Machine<Order>().MaxFeatureLevel);
@@ -126,6 +172,41 @@ public sealed class ContractTests
     private sealed record Added([FeatureLevel(Added = 2)] int Points = 5);
 
     private sealed record OtherDefault([FeatureLevel(Added = 2)] int Points = 6);
+
+    private sealed record Limited<T> where T : new()
+    {
+        [FeatureLevel(Added = 2)]
+        public T Limits { get; init; } = new();
+    }
+
+    private record struct MinFirst(int Min, int Max);
+
+    private record struct MaxFirst(int Max, int Min);
+
+    private record struct Marked<T>(T Status);
+
+    private sealed record Shipped([FeatureLevel(Added = 2)] Shipping By = Shipping.Standard);
+
+    private sealed record Ranged((int Min, int Max) Range);
+
+    private sealed record RenamedRange((int Low, int Max) Range);
+
+    private sealed record SwappedRange((int Max, int Min) Range);
+
+    [JsonConverter(typeof(UnusedConverter))]
+    private sealed class Wrapper<T> : List<T>;
+
+    [JsonConverter(typeof(UnusedConverter))]
+    private sealed record Converted(Stage Stage);
+
+    private sealed class UnusedConverter : JsonConverter<object>
+    {
+        public override bool CanConvert(Type typeToConvert) => true;
+
+        public override object Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => throw new JsonException();
+
+        public override void Write(Utf8JsonWriter writer, object value, JsonSerializerOptions options) => throw new JsonException();
+    }
 
     private sealed record Box<T>(T Value);
 

@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Tests;
@@ -70,6 +71,13 @@ public sealed class StoredDataTests
     }
 
     [Fact]
+    public void Class_of_a_collection_does_not_count()
+    {
+        Assert.Equal(Digest<IReadOnlyList<int>>("[1,2]"), Digest<IReadOnlyList<int>>("""{"Array":[1,2]}"""));
+        Assert.Equal(Digest<IDictionary<int, int>>("""{"1":2}"""), Digest<IDictionary<int, int>>("""["SortedDictionary",{"1":2}]"""));
+    }
+
+    [Fact]
     public void Key_with_the_value_null_counts() =>
         Assert.NotEqual(Digest<Dictionary<string, string?>>("""{"a":null}"""), Digest<Dictionary<string, string?>>("{}"));
 
@@ -89,6 +97,9 @@ public sealed class StoredDataTests
     {
         Assert.Null(Inspect(create(Status.Open)).AddedPart);
         Assert.Equal(2, Inspect(create(Status.OnHold)).AddedPart?.Levels.Added);
+
+        var web = SystemTextJsonSerializer<T>.ForState(JsonSerializerOptions.Web);
+        Assert.NotNull(StoredData.Inspect(web, create(Status.OnHold), ContractReader.Read(typeof(T), web.Options), level: 1).AddedPart);
     }
 
     private static ContractType GetContract<T>() => ContractReader.Read(typeof(T), SystemTextJsonSerializer<T>.ForState().Options);

@@ -42,14 +42,15 @@ public sealed class EnumNamesTests
     }
 
     [Fact]
-    public void Converter_for_the_names_of_an_HTTP_API_does_not_change_the_stored_names()
+    public void Converter_for_an_HTTP_API_does_not_change_the_stored_names()
     {
         AssertStored(Shown.New, "\"Old\"");
+        AssertStored(Numbered.One, "\"One\"");
         AssertStored(Status.Open, "\"Open\"", new() { Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) } });
     }
 
     [Fact]
-    public void Any_other_converter_of_the_application_is_used() => AssertStored(Numbered.One, "1");
+    public void Converter_of_the_application_is_used() => AssertStored(Numbered.One, "true", new() { Converters = { new AsBoolean() } });
 
     [Theory]
     [InlineData("\"OnHold\"")]
@@ -67,5 +68,12 @@ public sealed class EnumNamesTests
             Assert.Equal(json, Encoding.UTF8.GetString(serializer.ToBytes(value).Span));
             Assert.Equal(value, serializer.Deserialize(serializer.ToBytes(value)));
         }
+    }
+
+    private sealed class AsBoolean : JsonConverter<Numbered>
+    {
+        public override Numbered Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => Numbered.One;
+
+        public override void Write(Utf8JsonWriter writer, Numbered value, JsonSerializerOptions options) => writer.WriteBooleanValue(true);
     }
 }

@@ -15,6 +15,15 @@ public sealed class StoredMembersTests
         Assert.Equal("""{"Id":1,"Priority":0,"Tip":0.00,"Tags":["a"]}""", Write(new Order(1, Priority: 0, Tip: 0.00m) { Tags = ["a"] }));
 
     [Fact]
+    public void Empty_array_is_not_taken_for_an_unset_one() =>
+        Assert.Equal(("{}", """{"Log":[]}"""), (Write(new Logged()), Write(new Logged([]))));
+
+    [Fact]
+    public void Default_of_an_added_member_must_be_constant() => Assert.Contains(
+        "its default must be constant",
+        Assert.Single(JsonContractCheck.FindProblems(typeof(Stamped), new SystemTextJsonSerializer<Stamped>().Options, "", false)));
+
+    [Fact]
     public void Missing_added_members_get_their_defaults() => Assert.Equal(new Order(1), Read<Order>("""{"Id":1}"""));
 
     [Fact]
@@ -35,7 +44,7 @@ public sealed class StoredMembersTests
     public void Stored_name_changes_only_what_RxRaft_writes()
     {
         Assert.Equal("""{"Amount":5}""", Write(new Renamed(5)));
-        Assert.Equal("""{"amount":5}""", Write(new Renamed(5), JsonSerializerOptions.Web));
+        Assert.Equal("""{"Amount":5}""", Write(new Renamed(5), JsonSerializerOptions.Web));
         Assert.Equal("""{"sum":5}""", JsonSerializer.Serialize(new Renamed(5), JsonSerializerOptions.Web));
         Assert.Equal(new(5), Read<Renamed>("""{"Amount":5}"""));
     }
@@ -95,6 +104,14 @@ public sealed class StoredMembersTests
     private abstract record Base([FeatureLevel(Added = 2)] string? Note = null);
 
     private sealed record Derived(int Id) : Base;
+
+    private sealed record Logged([FeatureLevel(Added = 2)] ImmutableArray<int> Log = default);
+
+    private sealed record Stamped
+    {
+        [FeatureLevel(Added = 2)]
+        public Guid Id { get; init; } = Guid.NewGuid();
+    }
 
     private sealed record Retired([FeatureLevel(Removed = 2)] int Points);
 
