@@ -24,7 +24,7 @@ public sealed record StateDigest(LogPosition LastApplied, Seq<StateMachineDigest
 
 /// <summary>The digests of one state.</summary>
 /// <param name="StateMachine">The name of the state machine.</param>
-/// <param name="Contract">A hash of the state's stored names and types. Digests of different contracts cannot be compared.</param>
+/// <param name="Contract">A hash of the state's stored names and types. Digests are comparable if this or the schema is equal.</param>
 /// <param name="Schema">A hash of the C# declarations of the state's types.</param>
 /// <param name="Value">A hash of the state's objects. It is comparable only between states with the same <paramref name="Schema"/>.</param>
 /// <param name="Data">A hash of the stored data, which is what the state's serializer writes.</param>
@@ -52,7 +52,7 @@ public sealed record StateMachineDigest(string StateMachine, ulong Contract, ulo
 /// <summary>The result of comparing the digests of two states.</summary>
 internal enum DigestComparison
 {
-    /// <summary>The contracts differ, because a change was accepted on purpose.</summary>
+    /// <summary>The types and the contracts differ, as after a change that was accepted on purpose.</summary>
     NotComparable,
 
     Same,
