@@ -186,7 +186,7 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     (TState State, RaftResult Result) IStateMachine<TState, ICommand<TState>, RaftResult>.Apply(
         TState state, ICommand<TState> command, ApplyContext context) => Apply(state, command, context);
 
-    CommandLevels IStateMachine<TState>.GetLevels(ICommand<TState> command) => GetLevels(command);
+    CommandLevels IStateMachine<TState>.GetLevels(ICommand<TState> command, ReadOnlySpan<byte> bytes) => GetLevels(command, bytes);
 
     bool IStateMachine<TState>.IsEssential(ICommand<TState> command) => IsEssential(command);
 
@@ -196,17 +196,20 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     internal virtual (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
         // A command may have been proposed before the level rose, and be applied after it.
-        var level = context.FeatureLevel;
-        if (level >= Contract.FirstValueRemoval && GetDeclaredLevels(command).FindRemoval(level) is { } problem)
+        var (kind, level) = (commands[command.GetType()], context.FeatureLevel);
+        if (level >= Contract.FirstValueRemoval && Contract.GetCommand(kind.Name) is var declared && level >= declared.FirstRemoval
+            && declared.FindLevels(CommandSerializer.ToBytes(command).Span).FindRemoval(level) is { } problem)
             throw new NotSupportedException(problem);
 
-        return commands[command.GetType()].Apply(this, state, command, context);
+        return kind.Apply(this, state, command, context);
     }
 
     /// <inheritdoc cref="IStateMachine{TState}.GetLevels"/>
-    internal virtual CommandLevels GetLevels(ICommand<TState> command)
+    internal virtual CommandLevels GetLevels(ICommand<TState> command, ReadOnlySpan<byte> bytes)
     {
-        var declared = GetDeclaredLevels(command);
+        var declared = Contract.Commands.HighestLevel == 1
+            ? new(Needed: 1)
+            : Contract.GetCommand(commands[command.GetType()].Name).FindLevels(bytes);
         return declared with { Needed = Math.Max(declared.Needed, GetFeatureLevel(command)) };
     }
 
@@ -239,18 +242,6 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// May be called on any thread, and several times for one type. The serializers must be thread-safe.
     /// </remarks>
     protected virtual ISerializer<T>? CreateSerializer<T>() => null;
-
-    private CommandLevels GetDeclaredLevels(ICommand<TState> command)
-    {
-        var kind = commands[command.GetType()];
-        if (Contract.Commands.HighestLevel == 1) return new(Needed: 1);
-
-        var part = Contract.Commands.Find(kind.Name)!;
-        if (part.Type!.HighestLevel == 1) return new(part.Levels.Added, part);
-
-        var data = StoredData.Inspect(CommandSerializer, command, Contract.Commands, level: 1);
-        return new(data.AddedPart?.Levels.Added ?? 1, data.RemovedPart);
-    }
 
     private StoredNameSerializer<TState, ICommand<TState>> CreateForCommands() =>
         new(commands, static command => command.GetType(), kind => kind.CreateCommandSerializer(this));

@@ -44,7 +44,7 @@ internal abstract class StateMachineWrapper<TState> : RaftStateMachine<TState>
         return (next, result.Unwrap<TResult>());
     }
 
-    internal override CommandLevels GetLevels(ICommand<TState> command) => inner.GetLevels(command);
+    internal override CommandLevels GetLevels(ICommand<TState> command, ReadOnlySpan<byte> bytes) => inner.GetLevels(command, bytes);
 
     public sealed override bool FreesMemory(ICommand<TState> command) => inner.FreesMemory(command);
 

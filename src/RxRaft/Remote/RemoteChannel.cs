@@ -24,7 +24,7 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
     public PreparedCommand Prepare(ICommand<TState> command, string? idempotencyKey)
     {
         var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
-        return new(bytes.Memory, PreparedCommand.GetLevels(stateMachine, command).Needed)
+        return new(bytes.Memory, PreparedCommand.GetLevels(stateMachine, command, bytes.Span).Needed)
         {
             Key = idempotencyKey is null ? null : new(idempotencyKey, Now),
         };

@@ -26,15 +26,15 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         IStateMachine<TState> stateMachine, ICommand<TState> command, RequestQueue queue, ReadOnlyMemory<byte> source = default)
     {
         var bytes = Serialize(stateMachine.CommandSerializer, command, queue, source);
-        var (level, removed) = GetLevels(stateMachine, command);
+        var (level, removed) = GetLevels(stateMachine, command, bytes.Span);
         return new(bytes, level) { Removed = removed, IsEssential = stateMachine.IsEssential(command) };
     }
 
     /// <summary>Returns the levels of a command, as the program that has created or read it declares them.</summary>
     /// <exception cref="InvalidOperationException">That program does not support the level.</exception>
-    public static CommandLevels GetLevels<TState>(IStateMachine<TState> stateMachine, ICommand<TState> command)
+    public static CommandLevels GetLevels<TState>(IStateMachine<TState> stateMachine, ICommand<TState> command, ReadOnlySpan<byte> bytes)
     {
-        var (needed, removed) = stateMachine.GetLevels(command);
+        var (needed, removed) = stateMachine.GetLevels(command, bytes);
         var level = Math.Max(stateMachine.MinFeatureLevel, needed);
         return level <= stateMachine.MaxFeatureLevel
             ? new(level, removed)

@@ -30,8 +30,10 @@ public sealed class StoredCommandTests
     {
         var machine = new Tallies(typeof(Reset), typeof(Returning<Seq<ICommand<Tally>>>));
 
-        Assert.Equal(1, machine.GetLevels(new Returning<Seq<ICommand<Tally>>>(Empty)).Needed);
-        Assert.Equal(2, machine.GetLevels(new Returning<Seq<ICommand<Tally>>>(Seq1<ICommand<Tally>>(new Reset()))).Needed);
+        Assert.Equal(1, GetLevel(new Returning<Seq<ICommand<Tally>>>(Empty)));
+        Assert.Equal(2, GetLevel(new Returning<Seq<ICommand<Tally>>>(Seq1<ICommand<Tally>>(new Reset()))));
+
+        int GetLevel(ICommand<Tally> command) => machine.GetLevels(command, machine.CommandSerializer.ToBytes(command).Span).Needed;
     }
 
     private static string Write<T>(ISerializer<T> serializer, T value)

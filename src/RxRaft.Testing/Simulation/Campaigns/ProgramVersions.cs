@@ -58,9 +58,9 @@ internal sealed class ProgramVersions<TState> : IProgramVersions
         public override int MaxFeatureLevel => maxLevel;
 
         /// <remarks>It counts instead of looking at the command, so that it also suits a workload that always sends the same one.</remarks>
-        internal override CommandLevels GetLevels(ICommand<TState> command)
+        internal override CommandLevels GetLevels(ICommand<TState> command, ReadOnlySpan<byte> serialized)
         {
-            var declared = base.GetLevels(command);
+            var declared = base.GetLevels(command, serialized);
             var level = maxLevel == versions.NewLevel && ++proposalCount % 4 == 0 ? maxLevel : declared.Needed;
             var bytes = GetBytes(command);
             versions.neededLevels[bytes] = Math.Min(level, versions.neededLevels.GetValueOrDefault(bytes, level));

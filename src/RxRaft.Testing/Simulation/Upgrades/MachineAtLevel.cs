@@ -30,7 +30,7 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
     /// <summary>Says why a node rejects a command at this level; null if it accepts it.</summary>
     public string? FindRejection(ICommand<TState> command)
     {
-        var levels = PreparedCommand.GetLevels(stateMachine, command);
+        var levels = PreparedCommand.GetLevels(stateMachine, command, stateMachine.CommandSerializer.ToBytes(command).Span);
         return levels.Needed > level ? TextFormat.Invariant($"it needs feature level {levels.Needed}") : levels.FindRemoval(level);
     }
 

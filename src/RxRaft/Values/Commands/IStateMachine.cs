@@ -15,7 +15,8 @@ internal interface IStateMachine<TState> : IStateMachine<TState, ICommand<TState
     StateMachineContract Contract { get; }
 
     /// <summary>Returns the levels at which a command is accepted, according to its type and its value.</summary>
-    CommandLevels GetLevels(ICommand<TState> command);
+    /// <param name="bytes">The serialized command.</param>
+    CommandLevels GetLevels(ICommand<TState> command, ReadOnlySpan<byte> bytes);
 
     /// <summary>Returns whether a command frees memory, by its attribute or by its value.</summary>
     bool IsEssential(ICommand<TState> command);

@@ -114,14 +114,15 @@ internal sealed class ContractType(ContractForm form, string kind)
     public ContractType Pair => field ??=
         new(ContractForm.Object, "object") { Parts = [new(PairNames.Key, Parts[0].Type), new(PairNames.Value, Parts[1].Type)] };
 
-    private ILookup<ulong, ContractPart> ByNameHash => field ??= Parts.ToLookup(part => HashName(part.Name));
+    private Dictionary<ulong, ContractPart> ByNameHash =>
+        field ??= Parts.DistinctBy(part => part.Name).ToDictionary(part => HashName(part.Name));
 
     public IEnumerable<ContractPart> GetParts(int level) => Parts.Where(part => part.ExistsAt(level));
 
     public ContractPart? Find(string name) => Find(HashName(name));
 
     /// <param name="nameHash">The hash of the name in UTF-8.</param>
-    public ContractPart? Find(ulong nameHash) => ByNameHash[nameHash].FirstOrDefault();
+    public ContractPart? Find(ulong nameHash) => ByNameHash.GetValueOrDefault(nameHash);
 
     /// <summary>Returns its parts and those of all types in it, each once.</summary>
     public IEnumerable<ContractPart> FindAllParts()

@@ -8,11 +8,13 @@ namespace RxRaft;
 internal sealed class StateMachineContract
 {
     private readonly ContractType root;
+    private readonly Dictionary<string, CommandContract> byCommand;
 
     private StateMachineContract(ContractType state, ContractType commands, ContractType results)
     {
         (State, Commands, Results) = (state, commands, results);
         root = new(ContractForm.Object, "contract") { Parts = [new("state", state), new("commands", commands), new("results", results)] };
+        byCommand = commands.Parts.ToDictionary(part => part.Name, part => new CommandContract(commands, part));
         var removals = AllParts.Where(part => part.Levels.Removed != FeatureLevelAttribute.Never).ToList();
         LastMemberRemoval = removals.Where(part => part.IsMember).Select(part => part.Levels.Removed).Append(1).Max();
         FirstValueRemoval = removals.Where(part => !part.IsMember).Select(part => part.Levels.Removed).Append(int.MaxValue).Min();
@@ -58,6 +60,8 @@ internal sealed class StateMachineContract
             }
         }
     }
+
+    public CommandContract GetCommand(string storedName) => byCommand[storedName];
 
     /// <summary>Returns the contract of a level, in the format of <see cref="ContractJson"/>.</summary>
     public string ToJson(int level) => ContractJson.Write(root, level);

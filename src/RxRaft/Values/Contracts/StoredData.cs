@@ -59,9 +59,20 @@ internal sealed class StoredData : IBufferWriter<byte>
     /// <inheritdoc cref="Inspect{T}"/>
     public static StoredData Inspect(ReadOnlySpan<byte> bytes, ContractType type, int level)
     {
-        var data = new StoredData(type, level, isKnownJson: type != ContractType.Custom && type.Form != ContractForm.Cases);
+        if (type != ContractType.Custom && type.Form != ContractForm.Cases) return InspectJson(bytes, type, level);
+
+        var data = new StoredData(type, level, isKnownJson: false);
         data.Write(bytes);
         data.Read(isLast: true);
+        return data;
+    }
+
+    /// <inheritdoc cref="Inspect{T}"/>
+    public static StoredData InspectJson(ReadOnlySpan<byte> json, ContractType type, int level)
+    {
+        var data = new StoredData(type, level, isKnownJson: true);
+        var reader = new Utf8JsonReader(json, isFinalBlock: true, data.readerState);
+        while (reader.Read()) data.Add(reader.TokenType, Unescape(ref reader));
         return data;
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -118,6 +119,19 @@ public sealed class ContractTests
         "Shipping.Standard is removed, but it is the default of Shipped.By",
         Assert.Throws<ArgumentException>(Machine<Shipped>().RequireValidFeatureLevels).Message);
 
+    [Theory]
+    [InlineData("""{"keep":{}}""", 1)]
+    [InlineData("""{"keep":{"Note":"Extra"}}""", 1)]
+    [InlineData("""{"keep":{"Extra":1}}""", 2)]
+    [InlineData("""{"keep":{"\u0045xtra":1}}""", 2)]
+    public void Command_needs_the_level_of_a_member_only_if_it_has_that_member(string json, int level)
+    {
+        var extended = ContractReader.Read(typeof(Extensible), new SystemTextJsonSerializer<Extensible>().Options);
+        var commands = new ContractType(ContractForm.Cases, "one of") { Parts = [new("keep", extended)] };
+
+        Assert.Equal(level, new CommandContract(commands, commands.Parts[0]).FindLevels(Encoding.UTF8.GetBytes(json)).Needed);
+    }
+
     [Fact]
     public void Highest_level_follows_from_the_attributes()
     {
@@ -186,6 +200,8 @@ public sealed class ContractTests
     private record struct Marked<T>(T Status);
 
     private sealed record Shipped([FeatureLevel(Added = 2)] Shipping By = Shipping.Standard);
+
+    private sealed record Extensible(string? Note, [FeatureLevel(Added = 2)] int Extra = 0);
 
     private sealed record Ranged((int Min, int Max) Range);
 
