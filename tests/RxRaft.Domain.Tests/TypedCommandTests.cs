@@ -115,12 +115,18 @@ public sealed class TypedCommandTests : IDisposable
     public void Wrong_declaration_is_refused_when_the_state_machine_is_created(Type command, string message) =>
         Assert.Contains(message, Assert.Throws<InvalidOperationException>(() => new Tallies(typeof(Add), command)).Message);
 
-    [Theory]
-    [InlineData(typeof(Returning<List<int>>), "(result as returning) has the type List")]
-    [InlineData(typeof(Reset), "Reset needs feature level 2, but MaxFeatureLevel is 1")]
-    public void Node_checks_each_command_at_its_start(Type command, string message) => Assert.Contains(
-        message,
-        Assert.ThrowsAny<Exception>(() => Start(services => services.AddRaft(_ => { }).AddStateMachine(new Tallies(command)))).ToString());
+    [Fact]
+    public void Node_checks_each_command_at_its_start()
+    {
+        var tallies = new Tallies(typeof(Returning<List<int>>));
+
+        var failure = Assert.ThrowsAny<Exception>(() => Start(services => services.AddRaft(_ => { }).AddStateMachine(tallies)));
+
+        Assert.Contains("(result as returning) has the type List", failure.ToString());
+    }
+
+    [Fact]
+    public void Highest_level_follows_from_the_commands() => Assert.Equal(2, new Tallies(typeof(Reset)).MaxFeatureLevel);
 
     [Fact]
     public void Release_can_rename_one_command_and_add_another()
