@@ -40,11 +40,13 @@ public sealed record AlarmKind(string Name)
 
     /// <summary>
     /// A snapshot did not fit on the disk, could not be serialized, was read back differently, had no memory for that check, has taken 10
-    /// minutes, or is too slow for a full log. Nothing is lost, but the log grows until a snapshot succeeds.
+    /// minutes, or is too slow for a full log. Or the state uses a member or value whose feature level is not active yet. Nothing is lost,
+    /// but the log grows until a snapshot succeeds.
     /// </summary>
     /// <remarks>
-    /// Free disk space, add memory, or correct the serializer for the property that the message names. The node tries again after 1 s,
-    /// and doubles that delay up to a minute.
+    /// Free disk space, add memory, or correct the serializer for the property that the message names. If the message names a feature
+    /// level, roll the node back, and correct <c>Apply</c> or <c>InitialState</c>. The node tries again after 1 s, and doubles that delay
+    /// up to a minute.
     /// </remarks>
     public static readonly AlarmKind SnapshotFailed = new(nameof(SnapshotFailed));
 
@@ -65,9 +67,10 @@ public sealed record AlarmKind(string Name)
     /// </summary>
     /// <remarks>
     /// Restart the node with more memory, or with a program that is corrected as the message says. If its data differs, restart it with
-    /// the release and the .NET runtime that it ran before. If it stops again, start it once with <c>CheckReplay=false</c>. If it then
-    /// still differs from the majority, its snapshot is wrong: replace it like a node with a lost disk. If the node also has the alarm
-    /// <c>SnapshotDamaged</c>, both end with the repair.
+    /// the release and the .NET runtime that it ran before. If the majority has the faulty release instead, roll those nodes back first.
+    /// If a node stops again although all now run the correct release, start it once with <c>CheckReplay=false</c>. With a changed rule,
+    /// that option rewrites acknowledged data. If the node then still differs from the majority, its snapshot is wrong: replace it like a
+    /// node with a lost disk. If the node also has the alarm <c>SnapshotDamaged</c>, both end with the repair.
     /// </remarks>
     public static readonly AlarmKind ApplyStopped = new(nameof(ApplyStopped));
 
@@ -77,7 +80,8 @@ public sealed record AlarmKind(string Name)
 
     /// <summary>
     /// The node has tried <c>UpgradeState</c> on its data. That has thrown, has not returned for a minute, or has given a state that fails
-    /// the check of a snapshot. No level rises, no new state machine becomes active, and the cluster serves as before.
+    /// the check of a snapshot. Or that state uses something that does not exist at the new level. No level rises, no new state machine
+    /// becomes active, and the cluster serves as before.
     /// </summary>
     /// <remarks>
     /// Roll back to the previous release, deploy a corrected one, or correct the data with commands. The node tries again when its data

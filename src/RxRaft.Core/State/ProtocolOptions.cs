@@ -48,8 +48,8 @@ public sealed record ProtocolOptions
 
     /// <summary>
     /// Whether the node stores a digest of its state, and compares it with the replay of its log after a restart. If the stored data
-    /// differs, the node stops applying. That finds a rule that was changed without a feature level. A start with false deletes the
-    /// digest, and so accepts the other state. Default: true.
+    /// differs, the node stops applying. That finds a rule that was changed without a feature level. If it is false, the node
+    /// deletes the digest at its start, and accepts the state that the replay gives. Default: true.
     /// </summary>
     public bool CheckReplay { get; init; } = true;
 

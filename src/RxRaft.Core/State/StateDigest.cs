@@ -43,9 +43,9 @@ public sealed record StateMachineDigest(string StateMachine, ulong Contract, ulo
 
         // Equal objects can be written differently, as by a newer serializer.
         if (hasSameTypes && getValue() == Value) return DigestComparison.Same;
-        if (getData() != Data) return DigestComparison.OtherData;
+        if (getData() != Data) return DigestComparison.DifferentData;
 
-        return hasSameTypes ? DigestComparison.OtherObjects : DigestComparison.Same;
+        return hasSameTypes ? DigestComparison.DifferentObjects : DigestComparison.Same;
     }
 }
 
@@ -58,8 +58,8 @@ internal enum DigestComparison
     Same,
 
     /// <summary>The objects differ, but their stored data does not. A correct release can be the cause, so no node stops.</summary>
-    OtherObjects,
+    DifferentObjects,
 
     /// <summary>The stored data differs, which proves that one of the states is wrong.</summary>
-    OtherData,
+    DifferentData,
 }

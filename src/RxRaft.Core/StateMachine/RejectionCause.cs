@@ -35,8 +35,8 @@ public enum RejectionCause
     LeaderExists = 9,
 
     /// <summary>
-    /// The command or its client needs a feature level that is not active, the command uses something that an active level has removed,
-    /// or a new voter lacks the active level.
+    /// The command or its client needs a feature level that is not active, an active level has removed the command or an enum value or
+    /// derived type in it, or a new voter lacks the active level.
     /// </summary>
     UnsupportedFeatureLevel = 10,
 

@@ -171,8 +171,8 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// <para>
     /// Runs on the thread that writes snapshots, while commands are applied. After an exception, a snapshot is discarded with an alarm,
     /// and a comparison is skipped. For the check of a replay, it also runs on the thread that applies commands. After a change of the
-    /// types, that check compares the whole serialized state instead. The dry run of an upgrade calls it on the thread pool, and so
-    /// does the measurement for <see cref="Limits.MaxStateBytes"/>.
+    /// C# types, that check and the comparison between nodes use the whole serialized state instead. The dry run of an upgrade calls it on
+    /// the thread pool, and so does the measurement for <see cref="Limits.MaxStateBytes"/>.
     /// </para>
     /// </remarks>
     public virtual object? GetComparedValue(TState state) => state;

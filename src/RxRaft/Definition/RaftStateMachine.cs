@@ -45,8 +45,9 @@ public abstract class RaftStateMachine
     /// <see cref="FeatureLevelAttribute"/> names, and at least <see cref="MinFeatureLevel"/>.
     /// </summary>
     /// <remarks>
-    /// Override it for a changed rule, and keep the old rule for lower values of <see cref="ApplyContext.FeatureLevel"/>. The cluster
-    /// activates a level when all members support it, unless <see cref="ProtocolOptions.HoldUpgrades"/> holds it back.
+    /// Override it for a changed rule, or for a new field that your own serializer or converter writes. Keep the old rule for lower values
+    /// of <see cref="ApplyContext.FeatureLevel"/>. The cluster activates a level when all members support it, unless
+    /// <see cref="ProtocolOptions.HoldUpgrades"/> holds it back.
     /// </remarks>
     public virtual int MaxFeatureLevel => Math.Max(MinFeatureLevel, Contract.HighestLevel);
 
@@ -59,14 +60,14 @@ public abstract class RaftStateMachine
 
     /// <summary>
     /// The <see cref="MaxFeatureLevel"/> that remote clients need once this level is active. By default the highest level that removes a
-    /// member, because an older client would still rely on that member, and at least <see cref="MinFeatureLevel"/>.
+    /// member or gives a type its first derived type, and at least <see cref="MinFeatureLevel"/>. An older client would misread both.
     /// </summary>
     /// <remarks>
     /// Requests of clients below this level are rejected with <see cref="RejectionCause.ClientTooOld"/>. An old client that is still
     /// accepted skips new members, and gets an error for a new enum value, derived type or command. Raise this level if a serializer of
     /// your own gives no such error.
     /// </remarks>
-    public virtual int MinClientFeatureLevel => Math.Max(MinFeatureLevel, Contract.LastMemberRemoval);
+    public virtual int MinClientFeatureLevel => Math.Max(MinFeatureLevel, Contract.MinClientLevel);
 
     /// <inheritdoc cref="ISerializerSource.JsonOptions"/>
     internal abstract JsonSerializerOptions JsonOptions { get; }
@@ -82,7 +83,7 @@ public abstract class RaftStateMachine
     internal StateMachineSupport Support => new(ProtocolName, MinFeatureLevel, MaxFeatureLevel);
 
     /// <summary>Returns the contract of each supported level, from the lowest one.</summary>
-    internal virtual IEnumerable<RecordedContract> RecordContracts() =>
+    internal virtual IEnumerable<RecordedContract> GetContracts() =>
         Enumerable.Range(MinFeatureLevel, MaxFeatureLevel - MinFeatureLevel + 1)
             .Select(level => new RecordedContract(ProtocolName, level, Contract.GetHash(level), Contract.ToJson(level)));
 

@@ -24,7 +24,7 @@ internal abstract class StateMachineWrapper<TState> : RaftStateMachine<TState>
 
     internal sealed override StateMachineContract Contract => inner.Contract;
 
-    internal sealed override IEnumerable<RecordedContract> RecordContracts() => inner.RecordContracts().Any() ? base.RecordContracts() : [];
+    internal sealed override IEnumerable<RecordedContract> GetContracts() => inner.GetContracts().Any() ? base.GetContracts() : [];
 
     public sealed override bool AllowsMutableTypes => inner.AllowsMutableTypes;
 

@@ -26,11 +26,14 @@ internal sealed class ContractCheck(RaftNodeOptions options)
     {
         if (recorded is not { FeatureLevel: var level } || level < machine.MinFeatureLevel || level > machine.MaxFeatureLevel) return;
         if (machine.Contract.DescribeDifferences(recorded.Json, level) is not { } differences) return;
+
+        var name = TypeNotKeptException.FormatName(machine.GetType());
         if (acceptsAll)
         {
             (options.Host?.LogMissingCheck ?? Console.Error.WriteLine)(
-                $"The stored data of {machine.GetType().Name} has changed. In Development that is accepted, and the values of missing "
-                + $"members are lost. Elsewhere the node would not start: {differences}");
+                $"The stored names or types of {name} have changed. In Development that is accepted, and the values of missing "
+                + "members are lost. If the node cannot read its data now, delete its data directory. "
+                + $"Elsewhere the node would not start: {differences}");
             return;
         }
 
@@ -38,7 +41,7 @@ internal sealed class ContractCheck(RaftNodeOptions options)
         if (options.AcceptContract?.Contains(code, StringComparison.OrdinalIgnoreCase) == true) return;
 
         throw new ContractMismatchException(
-            TextFormat.Invariant($"{options.Id} cannot run this release: the stored data of {machine.GetType().Name} has changed ")
+            TextFormat.Invariant($"{options.Id} cannot run this release: the stored names or types of {name} have changed ")
             + TextFormat.Invariant($"without a new feature level, and the cluster is at level {level}. ")
             + $"{differences}. No data was changed, so the previous release starts again. "
             + $"If each release can read the data of the other, accept the difference with {nameof(options.AcceptContract)}={code}");

@@ -37,7 +37,7 @@ internal static class NodeBoot
     /// <summary>Creates the node's first transition.</summary>
     public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId)
     {
-        var contracts = options.StateMachines.SelectMany(machine => machine.RecordContracts()).ToList();
+        var contracts = options.StateMachines.SelectMany(machine => machine.GetContracts()).ToList();
         var hashes = contracts.ToLookup(contract => contract.StateMachine, contract => contract.Hash);
         var machines = options.StateMachines.Select(machine => machine.Support with { ContractHashes = [.. hashes[machine.ProtocolName]] });
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;

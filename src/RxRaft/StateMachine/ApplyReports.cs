@@ -30,11 +30,12 @@ internal static class ApplyReports
     /// <remarks>The entry counts as not applied, so that the node gives up a snapshot that would end with it.</remarks>
     public static Input.ApplyStopped ForDifferentReplay(string name, LogIndex index, string? earlyUse) => new(
         index.Previous,
-        $"the log up to {index} now gives {StateMachineLevel.Describe(name)} another state than the one recorded before the restart. "
+        $"the log up to {index} now gives {StateMachineLevel.Describe(name)} a state that differs from the one recorded "
+            + "before the restart. "
             + (earlyUse is null ? "" : $"{earlyUse}. ")
             + "Apply, InitialState or a serializer has changed without a feature level, or is not deterministic, "
             + "or the .NET runtime has changed. Restart the node with the release that it ran before, on the same runtime. "
-            + "Only if you have just rolled it back to the release that the other nodes run, start it once with "
+            + "Only if you have just returned it and the other nodes to the correct release, start it once with "
             + $"{nameof(ProtocolOptions.CheckReplay)}=false. With a changed rule, that option rewrites acknowledged data");
 
     private static string GetAdvice(Exception failure) =>

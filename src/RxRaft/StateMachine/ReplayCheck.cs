@@ -107,7 +107,7 @@ internal sealed class ReplayCheck(
 
         progress.OnStarted(StateMachineActivity.CheckingReplay, lastApplied.Index);
         return replica.Copy().FirstOrDefault(state => state.DiffersFrom(digest)) is { } wrong
-            ? ApplyReports.ForDifferentReplay(wrong.MachineName, lastApplied.Index, wrong.DescribeEarlyUse())
+            ? ApplyReports.ForDifferentReplay(wrong.MachineName, lastApplied.Index, wrong.DescribePrematureUse())
             : null;
     }
 
@@ -130,7 +130,7 @@ internal sealed class ReplayCheck(
     }
 
     /// <remarks>The previous release cannot arrive at a state that uses a higher level, so its digest would prevent a rollback.</remarks>
-    private void ReportDigest(LogPosition position, IStateCopy[] states) => report(states.DescribeEarlyUse() is { } problem
+    private void ReportDigest(LogPosition position, IStateCopy[] states) => report(states.DescribePrematureUse() is { } problem
         ? new Input.AlarmChanged(AlarmKind.SnapshotFailed, $"The node can keep no snapshot of its state: {problem}")
         : new Input.ReplayDigestComputed(new(position, toSeq(states.Select(TryComputeDigest).Somes()).Strict())));
 

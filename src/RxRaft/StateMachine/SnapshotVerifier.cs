@@ -58,7 +58,7 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
     public Option<DroppedResults> Write(ReplicatedState<TState, RaftResult> state, IBufferWriter<byte> writer)
     {
         var level = Math.Max(state.FeatureLevel, stateMachine.MinFeatureLevel);
-        if (stateMachine.Contract.State.HighestLevel > level && Inspect(state.State, level).DescribeEarlyUse(level) is { } problem)
+        if (stateMachine.Contract.State.HighestLevel > level && Inspect(state.State, level).DescribePrematureUse(level) is { } problem)
             throw new SerializationLossException(problem);
 
         return ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyResult);
@@ -72,7 +72,8 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
         if (contract.State.HighestLevel <= level && contract.FirstValueRemoval > level) return;
 
         var data = Inspect(state, level);
-        if ((data.DescribeEarlyUse(level) ?? data.DescribeLateUse(level)) is { } problem) throw new SerializationLossException(problem);
+        if ((data.DescribePrematureUse(level) ?? data.DescribeUseAfterRemoval(level)) is { } problem)
+            throw new SerializationLossException(problem);
     }
 
     /// <summary>Writes a snapshot into memory, and checks it.</summary>

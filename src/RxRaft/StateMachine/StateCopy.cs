@@ -31,15 +31,15 @@ internal interface IStateCopy
     bool DiffersFrom(StateDigest earlier);
 
     /// <summary>Returns a sentence with a remedy if the state uses something that is added above its level; otherwise null.</summary>
-    string? DescribeEarlyUse();
+    string? DescribePrematureUse();
 }
 
 /// <summary>Operations on the states of all state machines.</summary>
 internal static class StateCopies
 {
-    /// <inheritdoc cref="IStateCopy.DescribeEarlyUse"/>
-    public static string? DescribeEarlyUse(this IStateCopy[] states) =>
-        states.Select(state => state.DescribeEarlyUse()).FirstOrDefault(sentence => sentence is not null);
+    /// <inheritdoc cref="IStateCopy.DescribePrematureUse"/>
+    public static string? DescribePrematureUse(this IStateCopy[] states) =>
+        states.Select(state => state.DescribePrematureUse()).FirstOrDefault(sentence => sentence is not null);
 }
 
 /// <summary>The replicated state of one state machine at one index, for work in the background.</summary>
@@ -90,7 +90,7 @@ internal sealed class StateCopy<TState>(
         {
             // Outside JSON, the data digest misses values that have changed places. So different objects count as different data.
             var comparison = digest.CompareWith(Contract, Schema, ComputeValueDigest, ComputeDataDigest);
-            return comparison == DigestComparison.OtherData || (comparison == DigestComparison.OtherObjects && HasOwnFormat);
+            return comparison == DigestComparison.DifferentData || (comparison == DigestComparison.DifferentObjects && HasOwnFormat);
         }
         catch (Exception)
         {
@@ -98,12 +98,12 @@ internal sealed class StateCopy<TState>(
         }
     }
 
-    public string? DescribeEarlyUse()
+    public string? DescribePrematureUse()
     {
         try
         {
             var level = state.FeatureLevel;
-            return IsComparable && stateMachine.Contract.State.HighestLevel > level ? InspectData().DescribeEarlyUse(level) : null;
+            return IsComparable && stateMachine.Contract.State.HighestLevel > level ? InspectData().DescribePrematureUse(level) : null;
         }
         catch (Exception)
         {
@@ -115,7 +115,7 @@ internal sealed class StateCopy<TState>(
     private ulong ComputeValueDigest()
     {
         var compared = stateMachine.GetComparedValue(state.State);
-        return HasRemovedMembers && Equals(compared, state.State) ? ComputeDataDigest() : ValueDigest.Compute(compared);
+        return HasRemovedMembers && Equals(compared, state.State) ? ComputeDataDigest() : ValueDigest.ComputeForReleases(compared);
     }
 
     private ulong ComputeDataDigest() => InspectData().Digest;

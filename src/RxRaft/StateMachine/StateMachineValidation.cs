@@ -6,6 +6,9 @@ namespace RxRaft;
 /// <summary>Checks a state machine before a node starts. Otherwise its first snapshot would fail, perhaps days later.</summary>
 internal static class StateMachineValidation
 {
+    /// <summary>Each level has a contract, and a call of <c>UpgradeState</c>.</summary>
+    private const int MaxLevelCount = 1_000;
+
     private const int MaxNamedMembers = 10;
 
     /// <summary>Runs all checks.</summary>
@@ -105,6 +108,11 @@ internal static class StateMachineValidation
         var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
         if (min < 1 || min > max)
             throw new ArgumentException($"MinFeatureLevel is {min}: it must be from 1 to MaxFeatureLevel, {max}", nameof(stateMachine));
+        if (max - min >= MaxLevelCount)
+            throw new ArgumentException(
+                $"The feature levels reach from {min} to {max}, but a release supports at most {MaxLevelCount}: "
+                + "number the levels 1, 2, 3 and so on, or raise MinFeatureLevel",
+                nameof(stateMachine));
 
         if (FindHiddenLevel(stateMachine.Contract) is { } hidden)
             throw new ArgumentException(

@@ -73,7 +73,7 @@ internal sealed class StateMachineWorker(
         {
             var clock = snapshotScheduler.StartStopwatch();
             var digest = new StateDigest(position, toSeq(states.Select(state => state.ComputeDigest()).Somes()).Strict());
-            return new Input.DigestComputed(digest) { IsAboveLevel = states.DescribeEarlyUse() is not null, Duration = clock.Elapsed };
+            return new Input.DigestComputed(digest) { IsAboveLevel = states.DescribePrematureUse() is not null, Duration = clock.Elapsed };
         }
         catch (Exception failure)
         {
@@ -127,7 +127,7 @@ internal sealed class StateMachineWorker(
     private IObservable<Input> Stop(string problem)
     {
         progress.IsStateUntrusted = true;
-        return Observable.Return<Input>(replica.Stop(replica.Copy().DescribeEarlyUse() is { } use ? $"{problem}. {use}" : problem));
+        return Observable.Return<Input>(replica.Stop(replica.Copy().DescribePrematureUse() is { } use ? $"{problem}. {use}" : problem));
     }
 
     private IObservable<Input> Apply(StateMachineWorkItem.Apply workItem)

@@ -111,7 +111,7 @@ public sealed class StateIntegrityTests
 
         Restart(cluster, 3);
 
-        Assert.Matches("another state.*before the restart.*serializer", Assert.Single(cluster[3].Node.State.Alarms).Message);
+        Assert.Matches("a state that differs.*before the restart.*serializer", Assert.Single(cluster[3].Node.State.Alarms).Message);
     }
 
     [Fact]

@@ -103,7 +103,7 @@ internal static class StateChecks
     }
 
     private static bool Differs(StateDigest own, StateDigest other) => own.StateMachines.Exists(machine =>
-        other.Find(machine.StateMachine)?.CompareWith(machine) is DigestComparison.OtherObjects or DigestComparison.OtherData);
+        other.Find(machine.StateMachine)?.CompareWith(machine) is DigestComparison.DifferentObjects or DigestComparison.DifferentData);
 
     /// <remarks>
     /// The node stores the majority's digest for its next replay. So it stops applying again after a restart with the wrong release,
@@ -115,7 +115,7 @@ internal static class StateChecks
         if (check.IsOutvoted || check.Digests.Find(state.Self).Case is not StateDigest own) return state.ToTransition();
         if (own.LastApplied.Index <= check.InstalledIndex) return state.ToTransition();
 
-        var agreed = own.StateMachines.Choose(machine => FindOtherMajority(state, own.LastApplied, machine)).Strict();
+        var agreed = own.StateMachines.Choose(machine => FindDisagreeingMajority(state, own.LastApplied, machine)).Strict();
         if (agreed.IsEmpty) return state.ToTransition();
 
         var majority = own with { StateMachines = agreed };
@@ -125,23 +125,27 @@ internal static class StateChecks
     }
 
     /// <summary>Returns the digest on which a majority of the voters agrees, if its stored data differs from that of this node.</summary>
-    private static Option<StateMachineDigest> FindOtherMajority(NodeState state, LogPosition position, StateMachineDigest own)
+    private static Option<StateMachineDigest> FindDisagreeingMajority(NodeState state, LogPosition position, StateMachineDigest own)
     {
-        return toSeq(state.Configuration.MemberSet).Choose(FindOtherData).Find(candidate => state.Configuration.GetQuorumValue(voter =>
-            FindOtherData(voter).Exists(digest => digest.CompareWith(candidate) == DigestComparison.Same)));
+        var candidates = toSeq(state.Configuration.MemberSet).Choose(FindDifferentDigest);
+        return candidates.Find(candidate => state.Configuration.GetQuorumValue(voter =>
+            FindDifferentDigest(voter).Exists(digest => digest.CompareWith(candidate) == DigestComparison.Same)));
 
-        Option<StateMachineDigest> FindOtherData(NodeId member) =>
+        Option<StateMachineDigest> FindDifferentDigest(NodeId member) =>
             state.StateCheck.Digests.Find(member).Case is StateDigest digest && digest.LastApplied == position
-            && digest.Find(own.StateMachine) is { } other && other.CompareWith(own) == DigestComparison.OtherData
+            && digest.Find(own.StateMachine) is { } other && other.CompareWith(own) == DigestComparison.DifferentData
                 ? other
                 : None;
     }
 
     private static string DescribeStop(NodeState state, StateDigest majority) =>
-        $"at {majority.LastApplied.Index}, {StateMachineLevel.Describe(majority.StateMachines[0].StateMachine)} has other data than at "
-        + "a majority of the voters. Apply, InitialState or a serializer has changed without a feature level, or is not deterministic, "
-        + "or the .NET runtime has changed. "
+        $"at {majority.LastApplied.Index}, {StateMachineLevel.Describe(majority.StateMachines[0].StateMachine)} has data that differs "
+        + "from the majority of the voters. Apply, InitialState or a serializer has changed without a feature level, "
+        + "or is not deterministic, or the .NET runtime has changed. "
         + (state.Snapshot.LastIncluded.Index >= majority.LastApplied.Index
-            ? "The node's snapshot has that data, too: replace the node, with the release and the runtime of the majority"
-            : "Restart the node with the release and the runtime of the majority. If it stops again, its snapshot is wrong: replace it");
+            ? "If this node has the faulty release, its snapshot has the wrong data too: replace the node. "
+            : "If this node has the faulty release, restart it with the release and the runtime of the majority. "
+                + "If it stops again, its snapshot is wrong: replace the node. ")
+        + "If the majority has the faulty release, do not upgrade this node, because that rewrites the data that it has acknowledged. "
+        + $"Instead start each node once with the correct release and {nameof(ProtocolOptions.CheckReplay)}=false, and this node last";
 }

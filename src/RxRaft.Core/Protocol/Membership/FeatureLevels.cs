@@ -6,7 +6,7 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class FeatureLevels
 {
-    /// <summary>Returns the first entry of a term: a no-op, unless a new cluster must record its state machines.</summary>
+    /// <summary>Returns the first entry of a term: a no-op, unless a new cluster must record its state machines and contracts.</summary>
     /// <remarks>The level must come before the first command, which would otherwise be applied with the rules of level 1.</remarks>
     public static Payload CreateFirstPayload(NodeState state)
     {
@@ -76,7 +76,7 @@ internal static class FeatureLevels
     }
 
     /// <summary>Returns the members whose contract for a level differs from that of this node.</summary>
-    public static NodeIds FindOtherContracts(NodeState state, string name, int level) =>
+    public static NodeIds FindContractMismatches(NodeState state, string name, int level) =>
         state.Identity.Info.FindMachine(name)?.FindContractHash(level) is { } own
             ? FindMembers(state, node => node.FindMachine(name)?.FindContractHash(level) is { } other && other != own)
             : [];
@@ -120,7 +120,7 @@ internal static class FeatureLevels
     /// <remarks>At the active level, this records a changed contract that all members have accepted on purpose.</remarks>
     private static ClusterMetadata Raise(NodeState state, ClusterMetadata metadata, string name, int level)
     {
-        if (level < metadata.GetFeatureLevel(name) || !FindOtherContracts(state, name, level).IsEmpty) return metadata;
+        if (level < metadata.GetFeatureLevel(name) || !FindContractMismatches(state, name, level).IsEmpty) return metadata;
 
         var raised = metadata.RaiseLevel(name, level);
         var contract = state.Identity.Contracts.Find(own => own.StateMachine == name && own.FeatureLevel == level);

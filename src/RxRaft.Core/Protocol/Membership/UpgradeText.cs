@@ -97,20 +97,20 @@ internal static class UpgradeText
     private static Option<string> DescribeOldPrograms(NodeState state, StateMachineSupport machine)
     {
         var tooOld = FeatureLevels.FindMembers(state, node => node.GetMaxFeatureLevel(machine.Name) < machine.MaxFeatureLevel);
-        var others = FeatureLevels.FindOtherContracts(state, machine.Name, machine.MaxFeatureLevel);
+        var others = FeatureLevels.FindContractMismatches(state, machine.Name, machine.MaxFeatureLevel);
         if (tooOld.IsEmpty && others.IsEmpty) return None;
 
-        var problem = tooOld.IsEmpty ? DescribeOtherContracts(state, others) : $"is missing at {TextFormat.Nodes(tooOld)}";
+        var problem = tooOld.IsEmpty ? DescribeContractMismatch(state, others) : $"is missing at {TextFormat.Nodes(tooOld)}";
         return TextFormat.Invariant($"{StateMachineLevel.Describe(machine.Name)} at level {machine.MaxFeatureLevel} {problem}")
             + ": deploy the same release to all members, or roll back if an upgraded member has an alarm";
     }
 
-    private static string DescribeOtherContracts(NodeState state, NodeIds others) =>
-        $"has another contract at {TextFormat.Nodes(others)} than at {state.Self}";
+    private static string DescribeContractMismatch(NodeState state, NodeIds others) =>
+        $"has a different contract at {TextFormat.Nodes(others)} than at {state.Self}";
 
     private static Option<string> FindContractObstacle(NodeState state, string name, int level) =>
-        FeatureLevels.FindOtherContracts(state, name, level) is { IsEmpty: false } others
-            ? $"not active, because it {DescribeOtherContracts(state, others)}: deploy the same release to all members"
+        FeatureLevels.FindContractMismatches(state, name, level) is { IsEmpty: false } others
+            ? $"not active, because it {DescribeContractMismatch(state, others)}: deploy the same release to all members"
             : None;
 
     private static Option<string> FindObstacle(NodeIds failed, NodeIds holding)

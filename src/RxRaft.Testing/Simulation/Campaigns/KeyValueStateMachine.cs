@@ -44,7 +44,7 @@ internal sealed class KeyValueStateMachine : RaftStateMachine<StringMap>
     protected override ISerializer<T>? CreateSerializer<T>() => Serializers.OfType<ISerializer<T>>().FirstOrDefault();
 
     /// <remarks>This store has only one release. Without a contract, its log begins with a no-op, as in the figures of the paper.</remarks>
-    internal override IEnumerable<RecordedContract> RecordContracts() => [];
+    internal override IEnumerable<RecordedContract> GetContracts() => [];
 
     private static BinarySerializer<T> ForCommand<T>(Func<T, (Option<string>, string)> split, Func<string, Option<string>, string, T> join)
         where T : KeyValueCommand => new(

@@ -70,12 +70,13 @@ internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine
         var copy = new StateCopy<TState>(stateMachine, replica.ReplicatedState, maxVerifiedBytes: null);
         var own = Violations.Require(copy.ComputeDigest, "the digest of the state cannot be computed").Case as StateMachineDigest;
         var comparison = own is null ? null : backup.Digest!.Find(stateMachine.ProtocolName)?.CompareWith(own);
-        if (comparison != DigestComparison.OtherData) return comparison is not (null or DigestComparison.NotComparable);
+        if (comparison != DigestComparison.DifferentData) return comparison is not (null or DigestComparison.NotComparable);
 
         var types = string.Join(", ", appliedTypes.Select(type => type.Name).Order(StringComparer.Ordinal).DefaultIfEmpty("none"));
         var newLevel = Math.Max(backup.FeatureLevel + 1, stateMachine.MaxFeatureLevel);
         throw Violations.Create(
-            $"the replay up to {replica.LastApplied} gives other data than the node had, so a node with this release would stop applying. "
+            $"the replay up to {replica.LastApplied} gives data that differs from what the node had, "
+            + "so a node with this release would stop applying. "
             + $"The commands that have succeeded are: {types}. If a rule has changed, keep the old rule, and use the new one only if "
             + TextFormat.Invariant($"context.FeatureLevel >= {newLevel}, and let MaxFeatureLevel return {newLevel}. Other causes are ")
             + "a changed InitialState, another version of .NET or of a library, and a rule that is not deterministic");

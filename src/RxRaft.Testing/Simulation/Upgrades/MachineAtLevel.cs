@@ -84,7 +84,7 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
 
         void RequireLevel(StoredData data)
         {
-            if ((data.DescribeEarlyUse(level) ?? data.DescribeLateUse(level)) is { } problem)
+            if ((data.DescribePrematureUse(level) ?? data.DescribeUseAfterRemoval(level)) is { } problem)
                 throw Violations.Create($"after {description}, {problem}");
         }
     }

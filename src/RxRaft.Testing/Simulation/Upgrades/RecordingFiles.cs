@@ -18,6 +18,9 @@ internal sealed class RecordingFiles(string directory, string machineName)
 
     public bool Exists(int level) => File.Exists(GetPath(level));
 
+    /// <summary>Returns whether the next level has a recording, so that this level is probably released.</summary>
+    public bool HasSuccessor(int level) => Exists(level + 1);
+
     /// <summary>Returns the command line that writes the recording of a level.</summary>
     public string GetRequest(int level) => $"dotnet test -e {RequestVariable}={GetName(level)}";
 

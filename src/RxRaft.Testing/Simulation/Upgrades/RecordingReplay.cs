@@ -33,9 +33,8 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
     {
         if (stateMachine.Contract.DescribeDifferences(recording.Contract, level, NewLevel) is { } differences)
             throw CreateViolation(
-                TextFormat.Invariant($"the contract of level {level} has changed: {differences}"),
-                "declare the change as this message says, or undo it"
-                    + (level < stateMachine.MaxFeatureLevel ? ". To delete what a later level has removed, raise MinFeatureLevel" : ""));
+                TextFormat.Invariant($"the contract of level {level} has changed{DescribeUnchangedLevel()}: {differences}"),
+                "declare the change as this message says, or undo it");
 
         return recording.Histories.Select(Replay).ToList()[^1];
     }
@@ -44,6 +43,13 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
         "; ", differences.Take(MaxNamedDifferences).Select(difference => $"{difference.Path} is "
             + $"{CommandText.ToOneLine(difference.New ?? nameAbsence(difference))}, "
             + $"but was recorded as {CommandText.ToOneLine(difference.Old ?? nameAbsence(difference))}"));
+
+    /// <remarks>A release that deletes removed declarations differs only from the levels before their removal.</remarks>
+    private string DescribeUnchangedLevel() => Enumerable.Range(level + 1, stateMachine.MaxFeatureLevel - level)
+        .Where(later => files.Exists(later) && stateMachine.Contract.DescribeDifferences(files.Read(later).Contract, later) is null)
+        .Select(later => TextFormat.Invariant($", but that of level {later} has not. If this release drops the levels before it, ")
+            + TextFormat.Invariant($"override MinFeatureLevel to return {later}. Otherwise"))
+        .FirstOrDefault("");
 
     private TState Replay(RecordedHistory history)
     {
@@ -124,8 +130,8 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
         {
             var (old, current) when old == current => null,
             ({ } old, { } current) =>
-                $"Apply throws {current}, but was recorded with {old} (if you have only renamed that class, replace its name in the file)",
-            var (old, current) => $"Apply throws {current ?? "nothing"}, but was recorded with {old ?? "no exception"}",
+                $"Apply throws {current}, but the recording has {old} (if you have only renamed that class, replace its name in the file)",
+            var (old, current) => $"Apply throws {current ?? "no exception"}, but the recording has {old ?? "no exception"}",
         };
 
     private string? DescribeResult(CommandOutcome recorded, CommandOutcome outcome)
@@ -187,6 +193,6 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
             $"{difference}.",
             $"The recording is {files.GetPath(level)}.",
             TextFormat.Invariant($"If level {level} is released: {remedy}."),
-            $"If it is not, record it again: {files.GetRequest(level)}"),
+            $"If it is not, {(files.HasSuccessor(level) ? "delete the file and " : "")}record it again: {files.GetRequest(level)}"),
         cause);
 }

@@ -33,7 +33,8 @@ public static class UpgradeTest
     /// <remarks>
     /// <para>
     /// The test writes only the files that the environment variable <c>RXRAFT_RECORD</c> names, separated by commas, and replaces them if
-    /// they exist: <c>dotnet test -e RXRAFT_RECORD=main.level-2</c>. Do not record a level again once it is released.
+    /// they exist: <c>dotnet test -e RXRAFT_RECORD=main.level-2</c>. Do not record a level again once it is released. The test refuses
+    /// to replace the file of a level if the next level has one.
     /// </para>
     /// <para>
     /// Runs on the calling thread, without a cluster or the handler of an outbox. A recording skips the commands that its level would
@@ -99,6 +100,8 @@ public static class UpgradeTest
         {
             var machine = new MachineAtLevel<TState>(stateMachine, level, workload.CheckDeterminism);
             var isNew = shouldRecord(files, level);
+            if (isNew && files.Exists(level) && files.HasSuccessor(level)) throw CreateOverwrite(files, level);
+
             recording = isNew ? Record(workload, machine, previous: recording, commandCount)
                 : files.Exists(level) ? files.Read(level)
                 : throw CreateMissing(files, level);
@@ -152,10 +155,14 @@ public static class UpgradeTest
     /// <remarks>The highest level follows from the attributes, so deleting an attribute can lower it by accident.</remarks>
     private static void RequireNoHigherRecording(RecordingFiles files, int highest)
     {
-        if (files.Exists(highest + 1))
+        if (files.HasSuccessor(highest))
             throw Violations.Create(TextFormat.Invariant($"{files.GetPath(highest + 1)} exists, but MaxFeatureLevel is {highest}. ")
                 + "If that level is released, restore its attributes or override MaxFeatureLevel. If it is not, delete the file");
     }
+
+    private static PropertyViolationException CreateOverwrite(RecordingFiles files, int level) => Violations.Create(
+        TextFormat.Invariant($"level {level} is probably released, because the next level has a recording. So it is not recorded again. ")
+        + $"If it is not released, first delete {files.GetPath(level)}");
 
     private static PropertyViolationException CreateMissing(RecordingFiles files, int level) => Violations.Create(string.Join(
         Environment.NewLine,

@@ -102,6 +102,8 @@ internal sealed class CollectionKind
     /// <summary>Whether it is an array, a list or a read-only view of one. Behind an interface, these differ only in casts.</summary>
     public bool IsPlainList { get; }
 
+    public bool IsImmutableList => IsLibraryClass && Name is nameof(ImmutableList) or nameof(ImmutableArray);
+
     /// <summary>Whether a comparer determines the order.</summary>
     public bool IsSorted { get; }
 

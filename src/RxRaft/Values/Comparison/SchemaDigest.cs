@@ -8,8 +8,8 @@ namespace RxRaft;
 
 /// <summary>Computes a digest of the declarations of a type and of all types that it can contain. Thread-safe.</summary>
 /// <remarks>
-/// A release that adds or renames a member has different value digests for the same data. Its schema digest differs too, so nodes of
-/// different releases compare only their <see cref="StoredData"/>.
+/// A release that adds or renames a member has different value digests for the same data. Its schema digest differs too, so nodes with
+/// different C# types compare only their <see cref="StoredData"/>.
 /// </remarks>
 internal static class SchemaDigest
 {

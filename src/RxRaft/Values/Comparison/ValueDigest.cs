@@ -45,10 +45,13 @@ internal sealed class ValueDigest
     private ValueDigest(Purpose purpose, bool isCyclic, LargeDictionaries? dictionaries = null) =>
         (this.purpose, this.isCyclic, this.dictionaries) = (purpose, isCyclic, dictionaries);
 
-    private enum Purpose { Digest, Sample, Inspection, Content }
+    private enum Purpose { Digest, Releases, Sample, Inspection, Content }
 
     /// <summary>Computes the digest of all that a state machine can observe, except the order of hash collections.</summary>
     public static ulong Compute(object? value) => Run(value, Purpose.Digest).Digest;
+
+    /// <summary>Like <see cref="Compute"/>, but all lists and arrays count as one class, because a release may choose another.</summary>
+    public static ulong ComputeForReleases(object? value) => Run(value, Purpose.Releases).Digest;
 
     /// <summary>Computes a digest of the first parts of a value. It can only be compared with a later one of the same object.</summary>
     /// <returns>The digest, and whether it covers the whole value.</returns>
@@ -141,7 +144,7 @@ internal sealed class ValueDigest
         }
 
         if (depth == frames.Length) System.Array.Resize(ref frames, 2 * depth);
-        frames[depth++] = new(value, shape, partCount, isContentOnly: purpose == Purpose.Content) { SizeBefore = size };
+        frames[depth++] = new(value, shape, partCount, purpose) { SizeBefore = size };
         return null;
     }
 
@@ -175,7 +178,7 @@ internal sealed class ValueDigest
     }
 
     /// <summary>A value whose parts are being visited.</summary>
-    private struct Frame(object value, ValueShape shape, long firstPart, bool isContentOnly)
+    private struct Frame(object value, ValueShape shape, long firstPart, Purpose purpose)
     {
         private IEnumerator? items;
         private int nextMember;
@@ -210,12 +213,14 @@ internal sealed class ValueDigest
             return hasItem;
         }
 
-        public void Add(ulong part) => digest = AddItem(digest, part, isOrdered: items is null || (shape.IsOrdered && !isContentOnly));
+        public void Add(ulong part) =>
+            digest = AddItem(digest, part, isOrdered: items is null || (shape.IsOrdered && purpose != Purpose.Content));
 
         public readonly ulong Complete()
         {
             (items as IDisposable)?.Dispose();
-            if (isContentOnly && shape.GetItems is not null) return StableHash.Add(digest, 0);
+            var ignoresClass = purpose == Purpose.Content || (purpose == Purpose.Releases && shape.Kind?.IsImmutableList == true);
+            if (ignoresClass && shape.GetItems is not null) return StableHash.Add(digest, 0);
 
             var comparer = shape.Kind?.DescribeComparer(value);
             return StableHash.Add(comparer is null ? digest : StableHash.Add(digest, StableHash.Compute(comparer)), shape.TypeDigest);

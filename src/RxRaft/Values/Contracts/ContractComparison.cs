@@ -23,7 +23,8 @@ internal sealed class ContractComparison(int level, int newLevel)
         if (differences is []) return null;
 
         var rest = differences.Count - MaxNamedDifferences;
-        return string.Join(". ", differences.Take(MaxNamedDifferences)) + (rest > 0 ? TextFormat.Invariant($". {rest} more differ") : "");
+        return string.Join(". ", differences.Take(MaxNamedDifferences))
+            + (rest > 0 ? TextFormat.Invariant($". Further differences: {rest}") : "");
     }
 
     /// <param name="owner">The nearest member, command or derived type.</param>

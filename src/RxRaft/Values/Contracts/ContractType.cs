@@ -38,6 +38,8 @@ internal enum ContractForm
 /// <param name="Type">The type of its content; null for a value of an enum.</param>
 internal sealed record ContractPart(string Name, ContractType? Type)
 {
+    private readonly ConcurrentDictionary<int, ulong> defaultDigests = new(concurrencyLevel: 1, capacity: 1);
+
     /// <summary>Its name in the program, such as <c>Order.Total</c>. It is used only in messages.</summary>
     public string Source { get; init; } = Name;
 
@@ -70,6 +72,11 @@ internal sealed record ContractPart(string Name, ContractType? Type)
     /// <summary>Returns its name and its default.</summary>
     public string GetKey(int level) => Default is null ? Name : $"{Name} = {GetDefault(level)}";
 
+    /// <summary>Returns the digest of <see cref="Default"/> at a level, if removed members can make another value equal to it.</summary>
+    public ulong? FindDefaultDigest(int level) => Default is ['{' or '[', ..] && Type!.HighestLevel > 1
+        ? defaultDigests.GetOrAdd(level, static (level, part) => part.InspectDefault(level).Digest, this)
+        : null;
+
     private StoredData InspectDefault(int level) => StoredData.Inspect(Encoding.UTF8.GetBytes(Default!), Type!, level);
 }
 
@@ -98,6 +105,10 @@ internal sealed class ContractType(ContractForm form, string kind)
     public string? Discriminator { get; init; }
 
     public ulong? DiscriminatorHash => Discriminator is null ? null : HashName(Discriminator);
+
+    /// <summary>The level from which it has derived types; null if it has none.</summary>
+    public int? FirstDerivedLevel =>
+        Discriminator is null ? null : Parts.Where(part => !part.IsMember).Min(part => (int?)part.Levels.Added);
 
     /// <summary>The names of the two members of <see cref="Pair"/>.</summary>
     public (string Key, string Value) PairNames { get; init; }

@@ -9,7 +9,8 @@ namespace RxRaft;
 /// </para>
 /// <para>
 /// A member with this attribute must be nullable or have a default. An added member is not written while it has that default, so the
-/// default and the attribute must stay as they are. The attribute has no effect within a value that has a serializer or converter of yours.
+/// default and the attribute must stay as they are. The attribute has no effect within a value that your own serializer writes. Within a
+/// value that your own converter writes, it keeps the node from starting.
 /// </para>
 /// </remarks>
 [AttributeUsage(

@@ -16,7 +16,8 @@ internal sealed class StateMachineContract
         root = new(ContractForm.Object, "contract") { Parts = [new("state", state), new("commands", commands), new("results", results)] };
         byCommand = commands.Parts.ToDictionary(part => part.Name, part => new CommandContract(commands, part));
         var removals = AllParts.Where(part => part.Levels.Removed != FeatureLevelAttribute.Never).ToList();
-        LastMemberRemoval = removals.Where(part => part.IsMember).Select(part => part.Levels.Removed).Append(1).Max();
+        var firstDerivedTypes = AllParts.Select(part => part.Type?.FirstDerivedLevel ?? 1);
+        MinClientLevel = removals.Where(part => part.IsMember).Select(part => part.Levels.Removed).Concat(firstDerivedTypes).Max();
         FirstValueRemoval = removals.Where(part => !part.IsMember).Select(part => part.Levels.Removed).Append(int.MaxValue).Min();
     }
 
@@ -33,8 +34,9 @@ internal sealed class StateMachineContract
     /// <summary>The highest level that any attribute names.</summary>
     public int HighestLevel => root.HighestLevel;
 
-    /// <summary>The highest level that removes a member; 1 if none does.</summary>
-    public int LastMemberRemoval { get; }
+    /// <summary>The highest level that removes a member, or gives a type its first derived type; 1 if none does.</summary>
+    /// <remarks>An older client would miss the member, or read the derived type as its base type, and would get no error.</remarks>
+    public int MinClientLevel { get; }
 
     /// <summary>The lowest level that removes a command, derived type or enum value; <see cref="int.MaxValue"/> if none does.</summary>
     public int FirstValueRemoval { get; }

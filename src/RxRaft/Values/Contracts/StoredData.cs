@@ -77,7 +77,7 @@ internal sealed class StoredData : IBufferWriter<byte>
     }
 
     /// <summary>Returns a sentence with a remedy if the value uses something that is added above a level; otherwise null.</summary>
-    public string? DescribeEarlyUse(int activeLevel) => AddedPart is { Levels.Added: var added } part && added > activeLevel
+    public string? DescribePrematureUse(int activeLevel) => AddedPart is { Levels.Added: var added } part && added > activeLevel
         ? TextFormat.Invariant($"{part.Source} is added at feature level {added}, but is used at level {activeLevel}: ")
             + (part.IsMember ? $"change it from its default {part.Default}" : "use it")
             + TextFormat.Invariant($" only if context.FeatureLevel >= {added}, and not in InitialState")
@@ -85,7 +85,7 @@ internal sealed class StoredData : IBufferWriter<byte>
         : null;
 
     /// <summary>Returns a sentence with a remedy if the value uses something that is removed at a level or below; otherwise null.</summary>
-    public string? DescribeLateUse(int activeLevel) => RemovedPart is { Levels.Removed: var removed } part && removed <= activeLevel
+    public string? DescribeUseAfterRemoval(int activeLevel) => RemovedPart is { Levels.Removed: var removed } part && removed <= activeLevel
         ? TextFormat.Invariant($"{part.Source} is removed at feature level {removed}, but is still used: replace it in UpgradeState")
         : null;
 
@@ -188,6 +188,7 @@ internal sealed class StoredData : IBufferWriter<byte>
         scope.Name = hash;
         scope.IsRemoved = part is { IsMember: true } && part.Levels.Removed <= level;
         scope.HasDefault = part?.Default is not null;
+        scope.DefaultDigest = part?.FindDefaultDigest(level);
         scope.NamesType = part is null && type?.DiscriminatorHash == hash;
         scope.Next = type?.Form switch
         {
@@ -235,9 +236,12 @@ internal sealed class StoredData : IBufferWriter<byte>
     {
         if (scope.IsRemoved) return;
 
+        // The release that deletes a removed member leaves out a value that differs from its default only in that member.
+        var value = StableHash.Add((ulong)token, content);
+        if (scope.DefaultDigest is { } omitted && omitted == ValueDigest.AddItem(0, StableHash.Add(0, value), isOrdered: false)) return;
+
         scope.LastValue = (token, content);
-        var item = StableHash.Add(scope.Name ?? 0, StableHash.Add((ulong)token, content));
-        scope.Digest = ValueDigest.AddItem(scope.Digest, item, scope.IsOrdered);
+        scope.Digest = ValueDigest.AddItem(scope.Digest, StableHash.Add(scope.Name ?? 0, value), scope.IsOrdered);
     }
 
     /// <summary>An object or array that is open, or the whole document.</summary>
@@ -257,6 +261,9 @@ internal sealed class StoredData : IBufferWriter<byte>
 
         /// <summary>Whether that member is left out at a default, so that a null differs from its absence.</summary>
         public bool HasDefault;
+
+        /// <summary>See <see cref="ContractPart.FindDefaultDigest"/>.</summary>
+        public ulong? DefaultDigest;
 
         /// <summary>Whether the value of that member names a derived type.</summary>
         public bool NamesType;

@@ -36,7 +36,8 @@ internal sealed class EnumNames : JsonConverter<object>
         byName = all.DistinctBy(value => value.Name).ToDictionary(value => value.Name);
         StoredValues = [.. all.DistinctBy(value => value.Bits).Where(value => !isFlags || !IsCombination(value.Bits))];
         byBits = StoredValues.ToDictionary(value => value.Bits);
-        if (byName.Count < all.Count) throw new InvalidOperationException($"Two values of {type.Name} have the same stored name");
+        if (all.Exists(value => byName[value.Name].Bits != value.Bits))
+            throw new InvalidOperationException($"Two values of {type.Name} have the same stored name");
 
         bool IsCombination(ulong bits) => Combine(all.Where(flag => flag.Bits != bits && (flag.Bits & ~bits) == 0)) == bits;
     }
@@ -109,9 +110,15 @@ internal sealed class EnumNames : JsonConverter<object>
 
     /// <remarks>A number that has a name here is refused, because it may mean a different value in the program that wrote it.</remarks>
     private Enum FromNumber(ulong bits) => byBits.ContainsKey(bits) || FindFlags(bits) is [_, ..]
-        ? throw new JsonException($"{type.Name} is stored by name, but the JSON has the number {FormatNumber(bits)}. If an earlier release "
-            + $"had no name for that value, give it [StoredName(\"{FormatNumber(bits)}\")] instead of a feature level")
+        ? throw new JsonException(
+            $"{type.Name} is stored by name, but the JSON has the number {FormatNumber(bits)}. {GetRemedy(FormatNumber(bits))}")
         : ToEnum(bits);
+
+    private string GetRemedy(string number) => isFlags
+        ? "An earlier release has stored bits without a name. Give the new flag a bit that is not stored, "
+            + "or first deploy a release whose UpgradeState clears those bits"
+        : $"If this release only names a value that an earlier one has stored, give it [StoredName(\"{number}\")] instead of a feature "
+            + "level. If it adds a new value, give that another number";
 
     private Enum ToEnum(ulong bits) => (Enum)Enum.ToObject(type, bits);
 

@@ -42,7 +42,7 @@ internal sealed class RawJsonConverter : JsonConverter<JsonElement>
 }
 
 /// <summary>Distinguishes the JSON value null from no value: it is written as <c>["$JsonElement",null]</c>.</summary>
-/// <remarks>Other values get that label only if they look like one. So an upgrade can make a member nullable.</remarks>
+/// <remarks>Other values get that label only if they look like one. So they are written as they are without this converter.</remarks>
 internal sealed class OptionalJsonConverter : JsonConverter<JsonElement?>
 {
     private const string Label = "$JsonElement";

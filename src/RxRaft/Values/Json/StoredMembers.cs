@@ -33,6 +33,11 @@ internal static class StoredMembers
             if (isComputed) property.Get = null;
             else Configure(contract, property);
         }
+
+        // A renamed member may leave a computed property with its old name behind, which is now its stored name.
+        var storedNames = contract.Properties.Where(property => property.Get is not null).Select(property => property.Name).ToHashSet();
+        foreach (var twin in contract.Properties.Where(property => property.Get is null && storedNames.Contains(property.Name)).ToList())
+            contract.Properties.Remove(twin);
     }
 
     public static FeatureLevelAttribute GetLevels(JsonPropertyInfo property) =>
@@ -80,7 +85,11 @@ internal static class StoredMembers
             var missing = GetMissingValue(contract, property);
             property.ShouldSerialize = (_, value) => !IsSame(missing, value);
         }
-        else if (HasIgnoreCondition(property))
+        else if (GetLevels(property) != FeatureLevelAttribute.Always && GetZero(property) is { } zero && IsUnset(zero))
+        {
+            property.ShouldSerialize = static (_, value) => !IsUnset(value!);       // as after a rollback of the member's deletion
+        }
+        else if (HasIgnoreCondition(property) || FindAttribute<JsonIgnoreAttribute>(property)?.Condition == JsonIgnoreCondition.WhenWriting)
         {
             property.ShouldSerialize = static (_, _) => true;
         }

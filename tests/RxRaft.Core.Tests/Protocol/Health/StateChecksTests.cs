@@ -98,7 +98,7 @@ public class StateChecksTests
         var step = Report(Report(Given.Follower(), S2, others), S3, others)
             .Process(new Input.DigestComputed(Own with { StateMachines = Seq(locks, Orders) }));
 
-        Assert.Matches("'orders' has other data.*runtime", Assert.Single(step.Effects.OfType<Effect.StopApplying>()).Problem);
+        Assert.Matches("'orders' has data that differs.*runtime", Assert.Single(step.Effects.OfType<Effect.StopApplying>()).Problem);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class RecordedContractTests
 
         Assert.Empty(elected.Configuration.Metadata.ActiveMachines);
         var refusal = Assert.IsType<RequestOutcome.Rejected>(UpgradeText.RefuseInactiveMachine(elected, StateMachineLevel.Main));
-        Assert.Contains("has another contract at S3 than at S1", refusal.Reason);
+        Assert.Contains("has a different contract at S3 than at S1", refusal.Reason);
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class RecordedContractTests
         var waiting = DeployAtS3(Deploy(leader, 10, 20), 10, 21).RunUpgrade();
 
         Assert.Equal((1, 10UL), GetRecorded(waiting));
-        Assert.Contains("at level 2 has another contract at S3", (string)UpgradeText.DescribeProgress(waiting));
+        Assert.Contains("at level 2 has a different contract at S3", (string)UpgradeText.DescribeProgress(waiting));
     }
 
     [Fact]

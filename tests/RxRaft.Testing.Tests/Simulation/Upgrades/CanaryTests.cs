@@ -16,7 +16,7 @@ public sealed class CanaryTests : IDisposable
         Diverge(S3);
 
         Assert.Equal([S3], test.Stopped);
-        Assert.Matches("other data than at a majority.*runtime.*Restart the node", GetStopMessage(S3));
+        Assert.Matches("differs from the majority.*runtime.*restart it with the release", GetStopMessage(S3));
         Assert.Throws<RaftRequestException>(() => Read(S3));
         Assert.Equal((95, 95), (Read(S1), Read(S2)));
     }
@@ -76,7 +76,7 @@ public sealed class CanaryTests : IDisposable
         test.Advance(2);
 
         test.Deploy(new Wallet(), S3);
-        Assert.Contains("other nodes run, start it once with CheckReplay=false", GetStopMessage(S3), StringComparison.Ordinal);
+        Assert.Contains("to the correct release, start it once with CheckReplay=false", GetStopMessage(S3), StringComparison.Ordinal);
 
         test.ConfigureNode = node => node with { Protocol = node.Protocol with { CheckReplay = false } };
         test.Deploy(new Wallet(), S3);
@@ -93,7 +93,23 @@ public sealed class CanaryTests : IDisposable
 
         test.Deploy(new Wallet(), S3);
 
-        Assert.Contains("its snapshot is wrong: replace it", GetStopMessage(S3), StringComparison.Ordinal);
+        Assert.Contains("its snapshot is wrong: replace the node", GetStopMessage(S3), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Faulty_majority_returns_to_the_old_rule_as_the_error_says()
+    {
+        test.Deploy(Wallet.Changed, S1, S2);
+        test.Pay(-5);
+        test.Advance(10);
+        Assert.Contains("CheckReplay=false, and this node last", GetStopMessage(S3), StringComparison.Ordinal);
+
+        test.ConfigureNode = node => node with { Protocol = node.Protocol with { CheckReplay = false } };
+        foreach (var node in new[] { S1, S2, S3 }) test.Deploy(new Wallet(), node);
+        test.Advance(30);
+
+        Assert.Equal((95, 95, 95), (Read(S1), Read(S2), Read(S3)));
+        Assert.All(test.Cluster.Nodes, node => Assert.Empty(test.Cluster[node].Status.Alarms));
     }
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed class ReplayCheckTests : IDisposable
         test.Deploy(Wallet.Changed);
 
         Assert.Equal([S1, S2, S3], test.Stopped);
-        Assert.Matches("the main state machine another state.*the release that it ran before", Alarm);
+        Assert.Matches("the main state machine a state that differs.*the release that it ran before", Alarm);
         Assert.Throws<RaftRequestException>(() => test.ReadBalance());
     }
 
@@ -97,7 +97,7 @@ public sealed class ReplayCheckTests : IDisposable
 
         test.DeployNamed(Wallet.Changed);
 
-        Assert.Contains("the state machine 'wallet' another state", Alarm, StringComparison.Ordinal);
+        Assert.Contains("the state machine 'wallet' a state that differs", Alarm, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -176,7 +176,7 @@ public sealed class ReplayCheckTests : IDisposable
             await RunOnDisk(directory, Wallet.Changed, async node =>
             {
                 await Assert.ThrowsAsync<RaftRequestException>(() => node.ReadAsync(state => state));
-                Assert.Contains(node.Status.Alarms, alarm => alarm.Message.Contains("another state", StringComparison.Ordinal));
+                Assert.Contains(node.Status.Alarms, alarm => alarm.Message.Contains("a state that differs", StringComparison.Ordinal));
             });
         }
         finally
@@ -203,7 +203,7 @@ public sealed class ReplayCheckTests : IDisposable
             await RunOnDisk(restored, Wallet.Changed, async node =>
             {
                 await Waits.WaitUntil(() => node.Node.State.HasAlarm(AlarmKind.ApplyStopped));
-                Assert.Contains(node.Status.Alarms, alarm => alarm.Message.Contains("another state", StringComparison.Ordinal));
+                Assert.Contains(node.Status.Alarms, alarm => alarm.Message.Contains("a state that differs", StringComparison.Ordinal));
             });
         }
         finally

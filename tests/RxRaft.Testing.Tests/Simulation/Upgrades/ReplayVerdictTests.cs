@@ -13,16 +13,16 @@ public sealed class ReplayVerdictTests
     [Fact]
     public void Other_data_in_the_same_types_is_proof()
     {
-        Assert.Equal(OtherData, Compare(new Total(95), new Total(105)));
-        Assert.Equal(OtherData, Compare(new InTransit(1, 2), new InTransit(2, 1)));
-        Assert.Equal(OtherData, Compare(new InTransit(0, 2), new InTransit(null, 2)));
-        Assert.Equal(OtherData, Compare<TwoKinds[], TwoKinds[]>([new TwoKinds.Add()], [new TwoKinds.Bonus(0)]));
-        Assert.Equal(OtherData, CompareMessages(new Releases.Total { Count = 95 }, new Releases.Total { Count = 105 }));
+        Assert.Equal(DifferentData, Compare(new Total(95), new Total(105)));
+        Assert.Equal(DifferentData, Compare(new InTransit(1, 2), new InTransit(2, 1)));
+        Assert.Equal(DifferentData, Compare(new InTransit(0, 2), new InTransit(null, 2)));
+        Assert.Equal(DifferentData, Compare<TwoKinds[], TwoKinds[]>([new TwoKinds.Add()], [new TwoKinds.Bonus(0)]));
+        Assert.Equal(DifferentData, CompareMessages(new Releases.Total { Count = 95 }, new Releases.Total { Count = 105 }));
     }
 
     [Fact]
     public void Other_order_of_a_list_is_noticed() =>
-        Assert.Equal(OtherData, Compare(ImmutableList.Create(1, 2), ImmutableList.Create(2, 1)));
+        Assert.Equal(DifferentData, Compare(ImmutableList.Create(1, 2), ImmutableList.Create(2, 1)));
 
     [Fact]
     public void Renamed_type_is_compared() => AssertCompared(new Total(95), same: new Sum(95), other: new Sum(105));
@@ -46,7 +46,7 @@ public sealed class ReplayVerdictTests
     {
         var old = DigestOf(new Total(95));
 
-        Assert.Equal((OtherData, NotComparable), (DigestOf(new Sum(105)).CompareWith(old), DigestOf(new Noted(105)).CompareWith(old)));
+        Assert.Equal((DifferentData, NotComparable), (DigestOf(new Sum(105)).CompareWith(old), DigestOf(new Noted(105)).CompareWith(old)));
         static StateMachineDigest DigestOf<T>(T state) => new Constant<T>(state, SystemTextJsonSerializer<T>.ForState()).Digest;
     }
 
@@ -76,11 +76,11 @@ public sealed class ReplayVerdictTests
         var old = new Releases.Accounts { Balances = { ["a"] = 1, ["b"] = 2 } };
 
         Assert.Equal(Same, CompareMessages(old, new Releases.Limited { Balances = { ["b"] = 2, ["a"] = 1 } }));
-        Assert.Equal(OtherData, CompareMessages(old, new Releases.Limited { Balances = { ["b"] = 3, ["a"] = 1 } }));
+        Assert.Equal(DifferentData, CompareMessages(old, new Releases.Limited { Balances = { ["b"] = 3, ["a"] = 1 } }));
     }
 
     private static void AssertCompared<TOld, T>(TOld old, T same, T other) =>
-        Assert.Equal((Same, OtherData), (Compare(old, same), Compare(old, other)));
+        Assert.Equal((Same, DifferentData), (Compare(old, same), Compare(old, other)));
 
     private static DigestComparison Compare<TOld, T>(TOld old, T current) => Compare(
         new Constant<TOld>(old, SystemTextJsonSerializer<TOld>.ForState()),

@@ -52,6 +52,16 @@ public sealed class UpgradeTestFileTests : RecordingTestBase
     }
 
     [Fact]
+    public void Request_does_not_replace_a_level_that_has_a_successor()
+    {
+        Run("requested.level-1, requested.level-2", new() { GivenName = Name, Levels = (1, 2) });
+
+        var failure = GetFailure("requested.level-1", new() { GivenName = Name, Result = 1, Levels = (1, 2) });
+
+        Assert.Contains("level 1 is probably released", failure);
+    }
+
+    [Fact]
     public void Relative_directory_is_in_the_project()
     {
         var failure = Assert.Throws<PropertyViolationException>(() => UpgradeTest.Run(Pay(new()), "absent"));

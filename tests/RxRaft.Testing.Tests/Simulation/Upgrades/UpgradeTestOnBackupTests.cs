@@ -26,7 +26,7 @@ public sealed class UpgradeTestOnBackupTests : IDisposable
     }
 
     [Fact]
-    public Task Changed_rule_is_found() => AssertUnsafe(Wallet.Changed, "gives other data than the node had.*FeatureLevel >= 2");
+    public Task Changed_rule_is_found() => AssertUnsafe(Wallet.Changed, "differs from what the node had.*FeatureLevel >= 2");
 
     [Fact]
     public async Task Commands_after_the_digest_do_not_count_as_checked()

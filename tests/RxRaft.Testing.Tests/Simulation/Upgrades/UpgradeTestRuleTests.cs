@@ -37,7 +37,7 @@ public sealed class UpgradeTestRuleTests : RecordingTestBase
     [Fact]
     public void New_exception_is_found() => AssertUnsafe(
         Pay(new() { GetAmount = (payment, _) => (int)checked((uint)payment.Amount) }),
-        "throws OverflowException, but was recorded with no exception");
+        "throws OverflowException, but the recording has no exception");
 
     [Fact]
     public void Exception_that_is_no_longer_thrown_is_found()
@@ -45,7 +45,7 @@ public sealed class UpgradeTestRuleTests : RecordingTestBase
         File.Delete(GetPath(1));
         Release(Pay(new() { GetAmount = (payment, _) => (int)checked((uint)payment.Amount) }));
 
-        AssertUnsafe(Pay(new()), "throws nothing, but was recorded with OverflowException");
+        AssertUnsafe(Pay(new()), "throws no exception, but the recording has OverflowException");
     }
 
     [Fact]

@@ -47,6 +47,11 @@ public sealed class ValueDigestTests
     }
 
     [Fact]
+    public void Releases_may_choose_different_classes_for_a_list() => Assert.Single(
+        new Bag[] { new([1, 2]), new(ImmutableList.Create(1, 2)), new(ImmutableArray.Create(1, 2)) }
+            .DistinctBy(ValueDigest.ComputeForReleases));
+
+    [Fact]
     public void Filled_caches_do_not_change_the_digest()
     {
         var used = new Cached(new("http://a/b")) { Ignored = 1 };

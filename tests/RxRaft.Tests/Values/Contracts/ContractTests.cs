@@ -140,9 +140,24 @@ public sealed class ContractTests
         Assert.Equal((2, 2), (Machine<Retired>().MaxFeatureLevel, Machine<Retired>().MinClientFeatureLevel));
     }
 
+    [Fact]
+    public void First_derived_type_of_a_class_excludes_older_clients() => Assert.Equal(2, Machine<Transfer>().MinClientFeatureLevel);
+
+    [Fact]
+    public void Date_as_a_level_is_refused() => Assert.Contains(
+        "number the levels 1, 2, 3", Assert.Throws<ArgumentException>(Machine<Dated>().RequireValidFeatureLevels).Message);
+
     private static Holder<T> Machine<T>() => new();
 
     private static StateMachineContract Of<T>() => Machine<T>().Contract;
+
+    [JsonDerivedType(typeof(Reversal), "reversal")]
+    private record Transfer(decimal Amount);
+
+    [FeatureLevel(Added = 2)]
+    private sealed record Reversal(decimal Amount) : Transfer(Amount);
+
+    private sealed record Dated([FeatureLevel(Added = 202701)] int Points = 0);
 
     private static void AssertSame<TOld, TNew>()
     {

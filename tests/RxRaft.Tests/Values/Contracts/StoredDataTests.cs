@@ -50,8 +50,9 @@ public sealed class StoredDataTests
     [Fact]
     public void Removed_value_is_named_from_its_level()
     {
-        Assert.Null(Inspect(Status.Lost).DescribeLateUse(2));
-        Assert.StartsWith("Status.Lost is removed at feature level 3", Inspect(Status.Lost).DescribeLateUse(3), StringComparison.Ordinal);
+        Assert.Null(Inspect(Status.Lost).DescribeUseAfterRemoval(2));
+        Assert.StartsWith(
+            "Status.Lost is removed at feature level 3", Inspect(Status.Lost).DescribeUseAfterRemoval(3), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -75,6 +76,16 @@ public sealed class StoredDataTests
     {
         Assert.Equal(Digest<IReadOnlyList<int>>("[1,2]"), Digest<IReadOnlyList<int>>("""{"Array":[1,2]}"""));
         Assert.Equal(Digest<IDictionary<int, int>>("""{"1":2}"""), Digest<IDictionary<int, int>>("""["SortedDictionary",{"1":2}]"""));
+    }
+
+    [Fact]
+    public void Value_that_differs_from_its_default_only_in_a_removed_member_does_not_count()
+    {
+        var (usual, withFax, withMail) = (new User(), new User { Contact = new(Fax: true) }, new User { Contact = new(Mail: true) });
+
+        Assert.Equal(Inspect(usual, level: 3).Digest, Inspect(withFax, level: 3).Digest);
+        Assert.NotEqual(Inspect(usual, level: 2).Digest, Inspect(withFax, level: 2).Digest);
+        Assert.NotEqual(Inspect(usual, level: 3).Digest, Inspect(withMail, level: 3).Digest);
     }
 
     [Fact]
@@ -110,6 +121,14 @@ public sealed class StoredDataTests
     private static ulong Digest<T>(string json) => StoredData.Inspect(Encoding.UTF8.GetBytes(json), GetContract<T>(), level: 1).Digest;
 
     private sealed record Box<T>(T Value);
+
+    private sealed record Contact(bool Mail = false, [FeatureLevel(Removed = 3)] bool Fax = false);
+
+    private sealed record User
+    {
+        [FeatureLevel(Added = 2)]
+        public Contact Contact { get; init; } = new();
+    }
 
     private sealed record Priced([FeatureLevel(Added = 2)] string? Currency = "EUR");
 

@@ -50,6 +50,9 @@ public sealed class EnumNamesTests
     }
 
     [Fact]
+    public void Renamed_value_may_keep_an_alias_with_its_old_name() => AssertStored(Respelled.Canceled, "\"Cancelled\"");
+
+    [Fact]
     public void Converter_of_the_application_is_used() => AssertStored(Numbered.One, "true", new() { Converters = { new AsBoolean() } });
 
     [Theory]
@@ -69,6 +72,8 @@ public sealed class EnumNamesTests
             Assert.Equal(value, serializer.Deserialize(serializer.ToBytes(value)));
         }
     }
+
+    private enum Respelled { [StoredName("Cancelled")] Canceled, Cancelled = Canceled }
 
     private sealed class AsBoolean : JsonConverter<Numbered>
     {

@@ -19,6 +19,16 @@ public sealed class StoredMembersTests
         Assert.Equal(("{}", """{"Log":[]}"""), (Write(new Logged()), Write(new Logged([]))));
 
     [Fact]
+    public void Member_that_an_HTTP_API_does_not_write_is_stored() => Assert.Equal("""{"Hash":"h"}""", Write(new Login("h")));
+
+    [Fact]
+    public void Removed_array_that_the_next_release_has_deleted_can_be_written_again() => Assert.Equal("{}", Write(Read<Archived>("{}")));
+
+    [Fact]
+    public void Renamed_member_may_keep_a_computed_property_with_its_old_name() =>
+        Assert.Equal(("""{"Amount":5}""", 5), (Write(new Forwarded(5)), Read<Forwarded>("""{"Amount":5}""").Sum));
+
+    [Fact]
     public void Default_of_an_added_member_must_be_constant() => Assert.Contains(
         "its default must be constant",
         Assert.Single(JsonContractCheck.FindProblems(typeof(Stamped), new SystemTextJsonSerializer<Stamped>().Options, "", false)));
@@ -116,6 +126,15 @@ public sealed class StoredMembersTests
     private sealed record Retired([FeatureLevel(Removed = 2)] int Points);
 
     private sealed record Renamed([StoredName("Amount")] int Sum);
+
+    private sealed record Forwarded([StoredName("Amount")] int Sum)
+    {
+        public int Amount => Sum;
+    }
+
+    private sealed record Login([property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)] string? Hash);
+
+    private sealed record Archived([FeatureLevel(Removed = 2)] ImmutableArray<int> Log);
 
     private sealed record Named(string Name);
 
