@@ -35,9 +35,9 @@ public static class RaftWorkersExtensions
     }
 
     private static void ConfigureNode(StateMachineBuilder<WorkerTable> workers) => workers
-        .AddAlarm(WorkerAlarms.PartitionsUnserved, WorkerMonitor.DescribeUnserved)
-        .AddAlarm(WorkerAlarms.JobOverdue, tables => tables.Select(JobMonitor.DescribeOverdue))
-        .AddAlarm(WorkerAlarms.JobFailing, tables => tables.Select(JobMonitor.DescribeFailing))
+        .AddClocklessAlarm(WorkerAlarms.PartitionsUnserved, WorkerMonitor.DescribeUnserved)
+        .AddClocklessAlarm(WorkerAlarms.JobOverdue, tables => tables.Select(JobMonitor.DescribeOverdue))
+        .AddClocklessAlarm(WorkerAlarms.JobFailing, tables => tables.Select(JobMonitor.DescribeFailing))
         .AddDrain(node => new WorkerCommand.Drain(node.Value), (table, node) => table.IsDrained(node));
 
     private static RaftWorkers CreateWorkers(IServiceProvider provider)
@@ -51,6 +51,7 @@ public static class RaftWorkersExtensions
             provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory))
         {
             Work = process.Work,
+            MonitorScheduler = process.MonitorScheduler,
             HealthChecks = new(provider, process),
             Jobs = new(provider.GetService<IMeterFactory>()),
             Host = provider.GetService<RaftHost>(),

@@ -54,9 +54,9 @@ public static class Raft
     {
         try
         {
-            Require(input.At >= state.Now, "time never goes backwards");
+            Require(input.At >= state.Now && input.ClockOffset >= state.Clock.Offset, "time never goes backwards");
 
-            var now = input.At == state.Now ? state : state with { Now = input.At };
+            var now = SetClocks(state, input);
             var transition = now.IsEarlyTick(input) ? now.ToTransition() : ApplyRules(now, input);
             Invariants.Check(state, input, transition.State);           // Figure 3.2
             return transition.WithDerivedEffects(before: state);        // the write (§3.8), and committed entries to apply
@@ -66,6 +66,11 @@ public static class Raft
             throw new InvariantViolationException(violation, $"at {state.Self} ({state.Role.Name} in {state.CurrentTerm}) on {input}");
         }
     }
+
+    private static NodeState SetClocks(NodeState state, Input input) =>
+        input.ClockOffset != state.Clock.Offset ? state with { Now = input.At, Clock = state.Clock with { Offset = input.ClockOffset } }
+        : input.At != state.Now ? state with { Now = input.At }
+        : state;
 
     private static Transition ReportStart(NodeState state, bool dropsDigest)
     {

@@ -34,7 +34,7 @@ public static class RaftLockExtensions
     private static RaftLockProvider CreateProvider(IServiceProvider provider) => RaftLockProvider.Create(
         provider.GetRequiredService<IRaftClient<LockTable>>(),
         provider.GetRequiredKeyedService<LeaseKeeper>(LockStateMachine.Instance.Name), provider.GetRequiredService<LockMetrics>(),
-        provider.GetRequiredService<RaftProcess>().LeaseScheduler, disposeResources: () => default);
+        provider.GetRequiredService<RaftProcess>().TimeoutScheduler, disposeResources: () => default);
 
     /// <summary>Creates the metrics with the host, so that a voter's counters exist before their first event.</summary>
     private sealed class MetricsService(IServiceProvider services) : IHostedService

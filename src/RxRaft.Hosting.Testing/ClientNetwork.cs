@@ -24,7 +24,7 @@ internal sealed class ClientNetwork
     {
         links = cluster.Network;
         first = neighbor ?? this;
-        sockets = neighbor?.sockets ?? new(cluster.Scheduler, cluster.Seed);
+        sockets = neighbor?.sockets ?? new(cluster.ProtocolClock, cluster.Seed);
         foreach (var node in cluster.Nodes) sockets.Names.TryAdd(GetHostName(node), [AddMachine($"{node}", node).Address]);
         links.OnChanged = UpdatePaths;
         cluster.Events.OfType<SimulationEvent.Crashed>().Subscribe(crash => SetPower($"{crash.Node}", isOn: false));
@@ -32,6 +32,9 @@ internal sealed class ClientNetwork
 
     /// <summary>Returns the TLS for a start of the process with a name. By default null, for plain text.</summary>
     public Func<string, SimulatedTls?> CreateTls { get; set; } = _ => null;
+
+    /// <summary>Whether a request or a reply is on its way.</summary>
+    public bool IsBusy => sockets.OpenSockets.Exists(socket => socket.IsSending);
 
     /// <summary>Returns an address that only the simulation can resolve.</summary>
     public static string GetAddress(NodeId node) => $"{GetHostName(node)}:{Port}";

@@ -12,7 +12,7 @@ namespace RxRaft.Testing;
 /// <remarks>Disposing it kills it: none of its code runs afterwards.</remarks>
 internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 {
-    private readonly IScheduler scheduler;
+    private readonly IScheduler scheduler, leaseScheduler;
     private readonly SimulatedLog log;
     private readonly IHost host;
     private readonly List<(Func<Task> Action, TimeSpan MaxDelay)> exitActions = [];
@@ -21,13 +21,13 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     /// <exception cref="NotSupportedException">The registration uses several clusters.</exception>
     public SimulatedApplication(
-        SimulatedHosts hosts, SimulatedDeployment deployment, IScheduler clock, Func<bool> isPaused,
-        Action<IHostApplicationBuilder> register)
+        SimulatedHosts hosts, SimulatedDeployment deployment, MachineClocks clocks, Action<IHostApplicationBuilder> register)
     {
-        Process = new(deployment.Name, hosts.Executor, clock, isPaused) { Observer = hosts.WorkObserver };
+        Process = new(deployment.Name, hosts.Executor, clocks.Application, () => clocks.Pauses.IsPaused) { Observer = hosts.WorkObserver };
         Work = new(Process);
-        scheduler = Process.Bind(clock);
-        Clock = new(Process, () => hosts.Cluster.SkippedTime + deployment.GetWallClockOffset());
+        scheduler = Process.Bind(clocks.Protocol);
+        leaseScheduler = Process.CreateServiceScheduler(clocks.Protocol);
+        Clock = new(Process, () => hosts.Cluster.WallClockOffset + deployment.GetWallClockOffset());
         log = new(hosts.Cluster, Process, hosts.FailsOnExceptions);
 
         // Loggers are created here. The console logger has a thread, which does no harm.
@@ -100,7 +100,9 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     public Guid CreateId() =>
         new([.. BitConverter.GetBytes(Sockets.World.DrawBits()), .. BitConverter.GetBytes(Sockets.World.DrawBits())]);
 
-    public IScheduler CreateLeaseScheduler(string threadName) => Process.Scheduler;
+    public IScheduler CreateLeaseScheduler(string threadName) => leaseScheduler;
+
+    public IScheduler WithApplicationClock(IScheduler scheduler) => Process.Scheduler;
 
     /// <remarks>The real exit code belongs to the test.</remarks>
     public void SetFailureExitCode() { }
@@ -128,7 +130,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
             throw new NotSupportedException($"{Process.Name} uses several Raft clusters, but a simulation has one: keep one call of "
                 + "AddRaft or AddRaftClient, and register fakes of what you use from the others");
 
-        services.AddSingleton<TimeProvider>(new SchedulerTimeProvider(Clock) { Timeouts = Process.Scheduler });
+        services.AddSingleton<TimeProvider>(new SchedulerTimeProvider(Clock));
         services.AddSingleton<IScheduler>(Clock);
         services.AddSingleton<IProcessEnvironment>(this).AddSingleton<IHostLifetime, NoSignals>();
         services.PostConfigure<RaftOptions>(deployment.ReplaceInNode).PostConfigureAll<RaftClientOptions>(deployment.ReplaceInClient);

@@ -6,16 +6,13 @@ namespace RxRaft.Testing;
 public sealed class SimulatedClient
 {
     private readonly Action<IHostApplicationBuilder> register;
-    private readonly PausingScheduler pauses;
-    private readonly DriftingScheduler clock;
+    private readonly MachineClocks clocks;
     private SimulatedApplication? application;
 
     internal SimulatedClient(SimulatedHosts hosts, string name, Action<IHostApplicationBuilder> register)
     {
         (Hosts, Name, this.register) = (hosts, name, register);
-        var maxDeviation = Cluster.Options.MaxClockDrift / 2;
-        pauses = new(Cluster.Scheduler);
-        clock = new(pauses, hosts.Network.CreateRandom().NextBetween(1 - maxDeviation, 1 + maxDeviation));
+        clocks = Cluster.CreateClocks(hosts.Network.CreateRandom());
     }
 
     /// <summary>Its name in transcripts and errors.</summary>
@@ -25,7 +22,7 @@ public sealed class SimulatedClient
 
     internal bool IsRunning => application is { Process.HasEnded: false };
 
-    internal bool IsPaused => pauses.IsPaused;
+    internal bool IsPaused => clocks.Pauses.IsPaused;
 
     internal SimulatedApplication Application =>
         IsRunning ? application! : throw new InvalidOperationException($"{Name} is not running: call cluster.Restart first");
@@ -39,7 +36,8 @@ public sealed class SimulatedClient
     {
         if (IsRunning) throw new InvalidOperationException($"{Name} is already running: call cluster.Crash, Kill or Stop first");
 
-        application = Hosts.AddApplication(new(Name, Cluster.Nodes, Cluster.Options.Protocol), clock, () => pauses.IsPaused, Register);
+        Cluster.Skips.NoteActivity();
+        application = Hosts.AddApplication(new(Name, Cluster.Nodes, Cluster.Options.Protocol), clocks, Register);
         Publish("started");
         application.Start(onExited: () => End("stopped"), kill: () => End("exited"));
     }
@@ -63,14 +61,14 @@ public sealed class SimulatedClient
     internal void Pause(TimeSpan duration)
     {
         Application.Process.Executor.Settle();
-        pauses.Pause(duration);
+        clocks.Pauses.Pause(duration);
         Publish($"paused for {Transcript.FormatTime(duration)}");
     }
 
     private void End(string description)
     {
         Application.Dispose();
-        pauses.DiscardDeferredActions();
+        clocks.Pauses.DiscardDeferredActions();
         Publish(description);
     }
 

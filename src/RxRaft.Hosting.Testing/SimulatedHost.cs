@@ -22,7 +22,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
         {
             GetWallClockOffset = () => node.WallClockOffset,
         };
-        Application = hosts.AddApplication(deployment, node.Clock, () => node.IsPaused, Register);
+        Application = hosts.AddApplication(deployment, node.Clocks, Register);
 
         void Register(IHostApplicationBuilder builder)
         {

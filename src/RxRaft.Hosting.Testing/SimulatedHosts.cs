@@ -1,5 +1,5 @@
-using System.Reactive.Concurrency;
 using Microsoft.Extensions.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.Testing;
 
@@ -10,6 +10,7 @@ internal sealed class SimulatedHosts(
     : INodeHosts
 {
     private readonly List<SimulatedApplication> applications = [];
+    private TimeSpan jobsRecheckedAt;
     private bool isDisposed;
 
     public SimulatedCluster Cluster => cluster;
@@ -35,23 +36,31 @@ internal sealed class SimulatedHosts(
         return hosts;
     }
 
-    public TimeSpan WallClockOffset => VirtualProcess.GetWallClockOffset(Cluster.Scheduler);
+    /// <remarks>A lease's deadline is on the application clock. Its holder uses the protocol clock, and would miss the expiry.</remarks>
+    public bool IsIdle => !Network.IsBusy && !FindLeases().Any(lease => lease.HasDeadline) && applications.TrueForAll(application =>
+        application.Process.HasEnded || (application.Process.IsRunnable && !cluster.Network.IsClientIsolated(application.Process.Name)));
+
+    /// <remarks>The leader needs a part of a lease's lifetime to notice that its holder is silent.</remarks>
+    public bool IsSettled(TimeSpan quietTime) =>
+        cluster.ProtocolTime > jobsRecheckedAt && FindLeases().All(lease => lease.Lifetime <= quietTime);
 
     public INodeHost Create(SimulatedNode node) => new SimulatedHost(this, node, register);
 
     /// <summary>Creates an application. It is kept also when it is dead, so that no finalizer runs its code during the test.</summary>
     public SimulatedApplication AddApplication(
-        SimulatedDeployment deployment, IScheduler clock, Func<bool> isPaused, Action<IHostApplicationBuilder> addServices)
+        SimulatedDeployment deployment, MachineClocks clocks, Action<IHostApplicationBuilder> addServices)
     {
-        applications.Add(new(this, deployment, clock, isPaused, addServices));
+        applications.Add(new(this, deployment, clocks, addServices));
         return applications[^1];
     }
 
     public void OnKilled(NodeId node) => Network.SetPower($"{node}", isOn: true);
 
-    public void AdvanceWallClock(TimeSpan duration)
+    /// <remarks>The owner of a job then waits for a date that is too late, until its monitor asks the cluster again.</remarks>
+    public void OnWallClockSetBack()
     {
-        foreach (var application in applications) application.Clock.ShortenLongWaits(duration);
+        var maxWait = JobRunner.MaxWait * (1 + cluster.Options.MaxClockDrift) + IdleDetector.MinQuietTime;
+        jobsRecheckedAt = cluster.ProtocolTime + maxWait;
     }
 
     public void Settle() => Executor.Settle();
@@ -61,5 +70,15 @@ internal sealed class SimulatedHosts(
         isDisposed = true;
         foreach (var application in applications.Where(application => !application.Process.HasEnded)) application.Dispose();
         Executor.Dispose();
+    }
+
+    private IEnumerable<LeaseEntry> FindLeases() => cluster.Leader is { } leader && cluster[leader].Machines is var machines
+        ? machines.All.SelectMany(machine => machine.Accept(new LeaseFinder(machines)))
+        : [];
+
+    private sealed class LeaseFinder(NodeStateMachines machines) : IStateMachineVisitor<IEnumerable<LeaseEntry>>
+    {
+        public IEnumerable<LeaseEntry> Visit<TState>(RaftStateMachine<TState> stateMachine) =>
+            (stateMachine as LeaseStateMachine<TState>)?.GetLeases(machines.Get<TState>().LatestState.State).Entries.Values ?? [];
     }
 }

@@ -1,4 +1,5 @@
 using System.Reactive;
+using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using RxRaft.Hosting;
 
@@ -19,10 +20,12 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
     {
         (this.cluster, this.self, this.host) = (cluster, self, host);
         Addresses = cluster.Nodes.ToDictionary(node => node, ClientNetwork.GetAddress);
-        cluster.Network.ObserveDeliveries(self).TakeUntil(processEnded).Subscribe(delivery => lastMessages[delivery.From] = delivery.At);
+        cluster.Network.ObserveDeliveries(self).TakeUntil(processEnded).Subscribe(delivery => lastMessages[delivery.From] = Now);
     }
 
     public IReadOnlyDictionary<NodeId, string> Addresses { get; }
+
+    private TimeSpan Now => cluster.ProtocolTime;
 
     public void Serve(Func<NodeId, byte[], Task<byte[]>> reply) => this.reply = reply;
 
@@ -31,7 +34,7 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
     public Task<byte[]?> RenewAsync(NodeId peer, string machineName, byte[] request, CancellationToken cancellationToken) =>
         SendAsync(peer, receiver => Task.FromResult(receiver.renew(machineName, request)), cancellationToken);
 
-    public TimeSpan? GetSilence(NodeId peer) => lastMessages.TryGetValue(peer, out var at) ? cluster.Now - at : null;
+    public TimeSpan? GetSilence(NodeId peer) => lastMessages.TryGetValue(peer, out var at) ? Now - at : null;
 
     public Task<byte[]?> RequestAsync(NodeId peer, byte[] request, CancellationToken cancellationToken) =>
         SendAsync(peer, receiver => receiver.reply!(self, request), cancellationToken);
@@ -53,7 +56,7 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
         }
     }
 
-    private void Send(SimulatedPeerRequests to, Action receive) => cluster.Schedule(cluster.Network.Faults.MaxLatency, () =>
+    private void Send(SimulatedPeerRequests to, Action receive) => cluster.ProtocolClock.Schedule(cluster.Network.Faults.MaxLatency, () =>
     {
         if (cluster.Network.IsLinkUp(self, to.self)) to.host.Application.Post(_ => receive());
     });

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
+using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -59,7 +60,15 @@ public sealed class StateMachineBuilder<TState>
     /// outside the node. If it throws, the alarm says so until the leader changes.
     /// </param>
     /// <exception cref="ArgumentException">The name of the kind is invalid, or already used.</exception>
-    public StateMachineBuilder<TState> AddAlarm(AlarmKind kind, Func<IObservable<TState>, IObservable<string?>> describe)
+    public StateMachineBuilder<TState> AddAlarm(AlarmKind kind, Func<IObservable<TState>, IObservable<string?>> describe) =>
+        AddAlarm(kind, describe, process => process.WorkScheduler);
+
+    /// <summary>Adds an alarm that depends only on the latest samples of the state, and on no clock.</summary>
+    internal StateMachineBuilder<TState> AddClocklessAlarm(AlarmKind kind, Func<IObservable<TState>, IObservable<string?>> describe) =>
+        AddAlarm(kind, describe, process => process.MonitorScheduler);
+
+    private StateMachineBuilder<TState> AddAlarm(
+        AlarmKind kind, Func<IObservable<TState>, IObservable<string?>> describe, Func<RaftProcess, IScheduler> getTimers)
     {
         ArgumentNullException.ThrowIfNull(kind);
         ArgumentNullException.ThrowIfNull(describe);
@@ -68,8 +77,7 @@ public sealed class StateMachineBuilder<TState>
         if (AlarmKind.BuiltIn.Exists(kind.Equals) || !builder.StateAlarms.Add(kind))
             throw new ArgumentException($"There is already an alarm '{kind}': give this one another name", nameof(kind));
 
-        builder.Services.AddSingleton(services =>
-            StateAlarm.Create(kind, describe, services.GetRequiredService<RaftProcess>().WorkScheduler));
+        builder.Services.AddSingleton(services => StateAlarm.Create(kind, describe, getTimers(services.GetRequiredService<RaftProcess>())));
         return this;
     }
 

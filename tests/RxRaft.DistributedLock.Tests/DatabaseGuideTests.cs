@@ -37,9 +37,7 @@ public sealed class DatabaseGuideTests
         var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithServices((_, services) => services
             .AddDbContextFactory<ShopDb>(own => own.UseSqlite(connection)).AddRaft(section).AddJob<Statements>("statements", "0 3 * * *"));
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
-        cluster.RunFor(TimeSpan.FromSeconds(5));
-        cluster.AdvanceWallClock(TimeSpan.FromHours(3));
-        cluster.RunFor(TimeSpan.FromSeconds(5));
+        cluster.RunFor(TimeSpan.FromHours(4));
 
         var again = new JobContext(new(db.Statements.Single().Day, TimeSpan.Zero), fencingToken: long.MaxValue);
         cluster.Await(new Statements(db).ExecuteAsync(again, CancellationToken.None));

@@ -107,7 +107,7 @@ public sealed class WorkersSampleTests : IDisposable
     public void Job_deletes_old_invoices()
     {
         var last = db.Invoices.Max(invoice => invoice.Id);
-        cluster.AdvanceWallClock(TimeSpan.FromHours(1));
+        foreach (var node in cluster.Nodes) cluster.SetWallClockOffset(node, TimeSpan.FromHours(1));       // the workers are never idle
         cluster.RunFor(5 * Second);
 
         Assert.True(db.Invoices.Min(invoice => invoice.Id) > last);

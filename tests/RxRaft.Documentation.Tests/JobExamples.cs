@@ -20,12 +20,8 @@ public sealed class JobExamples
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         cluster.AddClient("web-1", AddServices);
         cluster.AddClient("web-2", AddServices);
-        cluster.RunFor(TimeSpan.FromSeconds(10));       // the cluster learns of the job
-        for (var night = 0; night < 7; night++)
-        {
-            cluster.AdvanceWallClock(TimeSpan.FromDays(1));
-            cluster.RunFor(TimeSpan.FromSeconds(10));
-        }
+
+        cluster.RunFor(TimeSpan.FromDays(7));
 
         Assert.Equal(7, reports.Written.Count);
         // end-snippet

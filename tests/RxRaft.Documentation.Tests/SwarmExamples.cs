@@ -85,14 +85,8 @@ public sealed class SwarmExamples(ITestOutputHelper output)
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42)
             .WithServices((_, services) => services.AddSingleton(reports).AddRaft(section).AddLeaderService<NightlyReport>());
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
-        // begin-snippet: testing-nightly-jobs
-        cluster.RunFor(TimeSpan.FromSeconds(5));        // it is midnight, and the job starts to wait for 3 o'clock
-        for (var day = 0; day < 7; day++)
-        {
-            cluster.AdvanceWallClock(TimeSpan.FromHours(day == 0 ? 3 : 24));
-            cluster.RunFor(TimeSpan.FromSeconds(30));   // enough for one run of the job
-        }
-        // end-snippet
+
+        cluster.RunFor(TimeSpan.FromDays(7));
 
         Assert.Equal(Enumerable.Range(1, 7).Select(day => (day, 3)), reports.Select(date => (date.Day, date.Hour)));
     }

@@ -212,7 +212,7 @@ public sealed class ServiceLifetimeTests
 
         Assert.Equal(3, test.Notes.DistinctBy(note => note.At).Count());
         Assert.All(test.Notes, note => Assert.Equal(2 / test.Cluster.GetClockRate(note.Node), note.At.TotalSeconds, precision: 4));
-        Assert.All(test.Texts, text => Assert.Equal("2000 2.000 2.000", text));
+        Assert.All(test.Texts, text => Assert.Equal("2025 2.000 2.000", text));
     }
 
     [Fact]

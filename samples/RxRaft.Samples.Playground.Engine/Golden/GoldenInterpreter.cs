@@ -83,7 +83,7 @@ internal sealed class GoldenInterpreter(
     private Action CreateCluster(SimulatedClusterOptions options) => () =>
     {
         if (simulatedCluster.IsSome) throw new InvalidOperationException("there is already a cluster");
-        options = options with { Step = (state, input) => applyPauses.Step(state, LastInput = input) };
+        options = options with { Step = (state, input) => applyPauses.Step(state, LastInput = input), SkipIdleTime = false };
 
         // The scenarios show Raft itself, which uses no wall clock.
         options = options with { CustomizeNode = node => node with { Simulation = node.Simulation with { HasWallClock = false } } };

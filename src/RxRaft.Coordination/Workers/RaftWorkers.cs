@@ -117,7 +117,7 @@ public sealed class RaftWorkers : IDisposable
 
     /// <summary>Returns the longest time for which work on a partition has ignored its cancellation; zero if none does.</summary>
     internal TimeSpan GetLongestStoppingTime() => Runner.State.Members.Values.SelectMany(member => member.Supervisors)
-        .Select(one => one.Value.GetStoppingTime(services.Leases.Now)).DefaultIfEmpty().Max();
+        .Select(one => one.Value.GetStoppingTime(services.Now)).DefaultIfEmpty().Max();
 
     /// <summary>Begins the grace periods of all jobs together, and waits for them.</summary>
     internal Task FinishWorkAsync(CancellationToken shutdownTimeout) =>

@@ -32,7 +32,7 @@ internal sealed class WorkerRunner
     public WorkerRunner(WorkerServices services)
     {
         this.services = services;
-        runner = new(services.Scheduler, () => services.Leases.Now, new(), static () => new WorkerInput.Tick(), Perform);
+        runner = new(services.Scheduler, () => services.Now, new(), static () => new WorkerInput.Tick(), Perform);
 
         // On another thread, because the end of a lease or an observation takes other locks.
         var latest = new BehaviorSubject<int>(State.Epoch);

@@ -12,6 +12,13 @@ namespace RxRaft.Coordination;
 internal sealed record WorkerServices(
     IWorkerConnection Cluster, LeaseKeeper Leases, IScheduler Scheduler, ObserverScheduler Threads, ILogger Logger)
 {
+    private readonly IStopwatch clock = Scheduler.StartStopwatch();
+
+    public MonotonicTime Now => new(clock.Elapsed);
+
+    /// <inheritdoc cref="RaftProcess.MonitorScheduler"/>
+    public IScheduler MonitorScheduler { get; init; } = Scheduler;
+
     /// <summary>Null in a client.</summary>
     public RaftHost? Host { get; init; }
 

@@ -2,7 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>What a node knows about wall clocks, and about the entries of timers. It is not persistent.</summary>
 /// <param name="WallClockStart">
-/// The node's wall clock at <see cref="MonotonicTime.Zero"/>, as the time since the year 1 in UTC. It changes when that clock is set.
+/// The node's wall clock when its application clock was zero, as the time since the year 1 in UTC. It changes when the wall clock is set.
 /// None if the node has no wall clock.
 /// </param>
 /// <param name="LastTimerEntry">The last entry that the node has appended for timers, as leader.</param>
@@ -13,6 +13,9 @@ public sealed record ClockState(
 {
     /// <summary>The state of a node without a wall clock, at its start.</summary>
     public static readonly ClockState Initial = new(None, LogPosition.Zero, []);
+
+    /// <summary>The <see cref="Input.ClockOffset"/> of the latest input.</summary>
+    public TimeSpan Offset { get; init; }
 
     /// <summary>Like <see cref="WallClockStart"/> for the clock that timestamps commands. None before the first comparison.</summary>
     public Option<TimeSpan> ClusterClockStart { get; init; }
@@ -27,7 +30,7 @@ public sealed record ClockState(
     public MonotonicTime WaitEnd { get; init; }
 }
 
-/// <summary>The range in which another node's wall clock was at this node's <see cref="MonotonicTime.Zero"/>.</summary>
+/// <summary>The range in which another node's wall clock was when this node's application clock was zero.</summary>
 /// <param name="ReadAt">When the reply arrived.</param>
 /// <param name="Earliest">Inclusive, as the time since the year 1. It is right if the reply took no time.</param>
 /// <param name="Latest">Inclusive. It is right if the request took no time.</param>

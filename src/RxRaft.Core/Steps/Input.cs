@@ -9,6 +9,10 @@ public abstract record Input
     /// <summary>When the node received the input, on its own clock. Never before the previous input.</summary>
     public MonotonicTime At { get; init; }
 
+    /// <summary>By how much the node's application clock is ahead of <see cref="At"/>. Never less than in the previous input.</summary>
+    /// <remarks>See <see cref="NodeState.ApplicationTime"/>.</remarks>
+    public TimeSpan ClockOffset { get; init; }
+
     /// <summary>
     /// The time is now <see cref="At"/>. Has an effect only if a deadline has passed; early or repeated ticks are harmless.
     /// </summary>

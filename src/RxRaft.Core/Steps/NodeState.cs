@@ -65,7 +65,14 @@ public sealed record NodeState(
     /// <summary>The metadata of the latest configuration that is known to be committed, with the active levels.</summary>
     public ClusterMetadata CommittedMetadata => Log.ConfigurationAt(CommitIndex).Metadata;
 
-    /// <summary>When the log last got a command, a tick or a leader's snapshot; before that, the start of the node.</summary>
+    /// <summary>The time on the application clock. Command times, the wall clock and the state checks are based on it.</summary>
+    /// <remarks>
+    /// <see cref="Now"/> is the protocol clock, which measures heartbeats, timeouts and leases. At a real node both are the same.
+    /// A simulation stops the protocol clocks of all nodes together, so that it need not simulate the heartbeats of an idle cluster.
+    /// </remarks>
+    public MonotonicTime ApplicationTime => Now + Clock.Offset;
+
+    /// <summary>The <see cref="ApplicationTime"/> at which the log last got a command, a tick or a leader's snapshot; at first 0.</summary>
     public MonotonicTime LastCommandTime { get; init; }
 
     /// <summary>The wall clocks of this node and of the others, and the last entry for timers.</summary>

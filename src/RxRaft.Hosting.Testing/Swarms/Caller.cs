@@ -39,7 +39,7 @@ internal sealed class Caller(Site site, SwarmProcess process, RequestSource sour
         : last.Exception?.InnerException is { } error ? $"{process} answers with {RunTrace.Format(error)}"
         : $"{process} cancels its requests";
 
-    private TimeSpan Now => site.Cluster.Now;
+    private TimeSpan Now => site.Cluster.ProtocolTime;
 
     private bool IsOverdue => pending is not [] && Now - waitingSince > MaxAnswerTime;
 
@@ -53,7 +53,7 @@ internal sealed class Caller(Site site, SwarmProcess process, RequestSource sour
             pending.Clear();
             last = null;
         }
-        if (pending is [] && Now >= sentAt + Interval && IsActive) Send();
+        if (pending is [] && Now >= sentAt + Interval && IsActive && !site.IsQuiescing) Send();
     }
 
     public void Send()

@@ -31,7 +31,7 @@ internal abstract class Fleet
     {
         foreach (var incident in ActiveIncidents)
         {
-            if (Cluster.Now >= incident.StartedAt + incident.Duration && !incident.IsProlonged()) incident.End();
+            if (Cluster.ProtocolTime >= incident.StartedAt + incident.Duration && !incident.IsProlonged()) incident.End();
             else incident.OnTick?.Invoke();
         }
     }

@@ -7,8 +7,6 @@ namespace RxRaft.Testing;
 /// <summary>One installation of the application of a swarm: its cluster, its processes and their requests.</summary>
 internal sealed class Site : Fleet, IDisposable
 {
-    private static readonly DateTimeOffset FirstDay = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
     private Site(Swarm swarm, SimulatedClusterOptions options, Site? production, Action<string>? log)
     {
         Swarm = swarm;
@@ -22,9 +20,10 @@ internal sealed class Site : Fleet, IDisposable
             CustomizeNode = node => swarm.Definition.CustomizeNode(StartTermsAtWallClock(node)),
             Storage = StorageFaults.None with { CanFillUp = true },
             MaxClockDrift = ProtocolOptions.Default.ClockDriftBound,
+            SkipIdleTime = false,       // the run decides when to skip: see Deadlines
         };
-        Cluster = new(options, production?.Cluster.Scheduler ?? new HistoricalScheduler(FirstDay));
-        Trace = new(() => Cluster.Now, log);
+        Cluster = new(options, production?.Cluster.Scheduler ?? new HistoricalScheduler(VirtualTime.FirstDay));
+        Trace = new(() => Cluster.ProtocolTime, log);
         foreach (var node in Cluster.Nodes)
             Processes.Add(new(this, swarm.Definition.Nodes!, node) { IsDeployed = !options.NewMembers.Contains(node) });
         if (production is null) AddClients();
@@ -51,6 +50,9 @@ internal sealed class Site : Fleet, IDisposable
     public WorkLog Work { get; }
 
     public List<Caller> Callers { get; }
+
+    /// <summary>Whether the callers send no new requests, so that the application can become idle.</summary>
+    public bool IsQuiescing { get; set; }
 
     /// <summary>When a process has last logged an exception; null if none has.</summary>
     public TimeSpan? LastErrorAt { get; private set; }
@@ -119,14 +121,14 @@ internal sealed class Site : Fleet, IDisposable
 
     private void OnError(SimulationEvent.Logged line, Exception error)
     {
-        LastErrorAt = line.At;
+        LastErrorAt = Cluster.ProtocolTime;
         if (line.Category.StartsWith(SimulatedLog.HostCategory, StringComparison.Ordinal)) Find(line.Process).HostFailure ??= error;
         else Trace.AddDetail($"{line.Process} logs {RunTrace.Format(error)}");
     }
 
     private void OnElected(SimulationEvent.Stepped step)
     {
-        Elections.Add((Find($"{step.Node}"), step.At));
+        Elections.Add((Find($"{step.Node}"), Cluster.ProtocolTime));
         Slowness = Math.Max(1, step.StateBefore.Options.MaxElectionTimeout / ProtocolOptions.Default.MaxElectionTimeout);
     }
 

@@ -32,15 +32,20 @@ public sealed class Swarm
     /// <remarks>By default true for every 64th seed: 63, 127 and so on. It has no effect on <see cref="WithWorkload"/>.</remarks>
     public bool IsLong { get; set; }
 
-    /// <summary>Whether the wall clock jumps to the next occurrence of a job, a timer or a long wait. By default true.</summary>
-    /// <remarks>If false, it jumps only at the end of the run, to the jobs that have not completed yet. A workload has no jumps.</remarks>
-    public bool HasClockJumps { get; set; } = true;
+    /// <summary>Whether the run goes to distant jobs, timers of state machines, and waits of services. By default true.</summary>
+    /// <remarks>
+    /// The requests pause until the application is idle, and then the time up to the deadline passes at once. If the application stays
+    /// busy, all wall clocks are set ahead instead. If this is false, the run advances only at its end, to jobs that fail or have
+    /// not completed yet. It has no effect on <see cref="WithWorkload"/>.
+    /// </remarks>
+    public bool ReachesDeadlines { get; set; } = true;
 
     /// <summary>Random numbers for the application and its fakes, which the seed repeats.</summary>
     public SeededRandom Random { get; }
 
-    /// <summary>The virtual time since the start of the run. Unlike the clocks of the processes, it does not drift.</summary>
-    public TimeSpan Now => site?.Cluster.Now ?? TimeSpan.Zero;
+    /// <summary>The virtual time since the start of the run, which all limits of rules measure. It does not drift.</summary>
+    /// <remarks>It leaves out the idle time before distant deadlines: see <see cref="ReachesDeadlines"/>.</remarks>
+    public TimeSpan Now => site?.Cluster.ProtocolTime ?? TimeSpan.Zero;
 
     /// <summary>All nodes and then all clients, running or not. Empty before the run starts.</summary>
     public IReadOnlyList<SwarmProcess> Processes => site?.Processes ?? [];

@@ -102,7 +102,7 @@ public sealed class SwarmProcess
 
     internal bool IsServing => Application is { IsServing: true };
 
-    internal TimeSpan Uptime => IsRunning ? Cluster.Now - startedAt : TimeSpan.Zero;
+    internal TimeSpan Uptime => IsRunning ? Cluster.ProtocolTime - startedAt : TimeSpan.Zero;
 
     /// <summary>Null for a client, and while the node does not run.</summary>
     internal RaftNode? RunningNode => IsNode ? Cluster.FindNode(Node) : null;
@@ -110,7 +110,7 @@ public sealed class SwarmProcess
     internal SimulatedStorage Storage => Cluster.GetStorage(Node);
 
     /// <summary>Zero while it runs.</summary>
-    internal TimeSpan Downtime => Cluster.Now - endedAt ?? TimeSpan.Zero;
+    internal TimeSpan Downtime => Cluster.ProtocolTime - endedAt ?? TimeSpan.Zero;
 
     private SimulatedCluster Cluster => fleet.Cluster;
 
@@ -153,18 +153,18 @@ public sealed class SwarmProcess
 
     internal void Supervise()
     {
-        if (IsRunning && Cluster.Now - (killAt - GracePeriod) > ShutdownLimit) CheckShutdown();
-        if (Cluster.Now >= killAt) Kill();
+        if (IsRunning && Cluster.ProtocolTime - (killAt - GracePeriod) > ShutdownLimit) CheckShutdown();
+        if (Cluster.ProtocolTime >= killAt) Kill();
         if (IsRunning) return;
 
         if (endedAt is null && killAt is null)
         {
             LastExit = HostFailure is { } error ? $"{Name} has ended after {RunTrace.Format(error)}" : $"{Name} has ended";
             fleet.Trace.AddDetail(LastExit);
-            if (HostFailure is not null) FailedAt = Cluster.Now;
+            if (HostFailure is not null) FailedAt = Cluster.ProtocolTime;
         }
-        endedAt ??= Cluster.Now;
-        if (IsEnabled && Cluster.Now >= endedAt + RestartDelay) Start();
+        endedAt ??= Cluster.ProtocolTime;
+        if (IsEnabled && Cluster.ProtocolTime >= endedAt + RestartDelay) Start();
     }
 
     /// <summary>Calls its services in a new scope, as soon as it is not paused.</summary>
@@ -186,7 +186,7 @@ public sealed class SwarmProcess
     {
         if (!IsRunning || killAt is not null) return;
 
-        killAt = Cluster.Now + GracePeriod;
+        killAt = Cluster.ProtocolTime + GracePeriod;
         Application!.Stop();
     }
 
@@ -216,14 +216,15 @@ public sealed class SwarmProcess
     {
         if (Application!.ShutdownTimeout != new HostOptions().ShutdownTimeout) return;
 
-        var isExcused = fleet.Incidents.Exists(incident => incident.OverAt > Cluster.Now - GracePeriod && incident.Fault != Faults.Stop
+        var isExcused = fleet.Incidents.Exists(incident =>
+            incident.OverAt > Cluster.ProtocolTime - GracePeriod && incident.Fault != Faults.Stop
             && (incident.Target == this || incident is { Target: null, Fault.IsProcedure: false }));
         if (!isExcused) fleet.Trace.Fail(RuleKind.Liveness, "a shutdown ends", $"{Name} still runs after {RunTrace.Format(ShutdownLimit)}");
     }
 
     private void Start()
     {
-        startedAt = Cluster.Now;
+        startedAt = Cluster.ProtocolTime;
         (endedAt, killAt, HostFailure) = (null, null, null);
         StartCount++;
         Do(Cluster.Restart, Cluster.Restart);
@@ -233,7 +234,7 @@ public sealed class SwarmProcess
     {
         if (!IsRunning) return;
 
-        endedAt = Cluster.Now;
+        endedAt = Cluster.ProtocolTime;
         Do(endNode, endClient);
     }
 

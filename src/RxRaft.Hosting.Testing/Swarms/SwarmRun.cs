@@ -33,7 +33,7 @@ internal sealed class SwarmRun : IFaultRun, IDisposable
         alarms = new(Site);
         status = new(this);
         work = new(this);
-        ClockJumps = new(Site);
+        Deadlines = new(this);
     }
 
     public Site Site { get; }
@@ -44,13 +44,16 @@ internal sealed class SwarmRun : IFaultRun, IDisposable
 
     public Rollout Rollout { get; }
 
-    public ClockJumps ClockJumps { get; }
+    public Deadlines Deadlines { get; }
 
     public CrashBackoffs CrashBackoffs => Site.Work.CrashBackoffs;
 
+    /// <summary>Whether a second cluster shares the virtual time.</summary>
+    public bool HasStaging => sites.Count > 1;
+
     public RunTrace Trace => Site.Trace;
 
-    public TimeSpan Now => Site.Cluster.Now;
+    public TimeSpan Now => Site.Cluster.ProtocolTime;
 
     Fleet IFaultRun.Fleet => Site;
 
@@ -174,7 +177,7 @@ internal sealed class SwarmRun : IFaultRun, IDisposable
         work.RequireWork();
         if (Trace.Failures is not []) return;
 
-        ClockJumps.IsSuspended = true;
+        Deadlines.IsSuspended = true;
         monitoring.RequireSilence();
         liveness.RequireIdleLog();
         if (Trace.Failures is []) Schedule.Operate(Operator.RequireRoutineOfAll);
@@ -187,9 +190,9 @@ internal sealed class SwarmRun : IFaultRun, IDisposable
         Schedule.WaitForShortOnes();
         Check(MinCheckTime);
         work.WaitForJobs();
-        ClockJumps.IsSuspended = true;
+        Deadlines.IsSuspended = true;
         if (Trace.Failures is []) monitoring.RequireSilence();
-        ClockJumps.IsSuspended = false;
+        Deadlines.IsSuspended = false;
     }
 
     /// <summary>Watches for at least a duration, and then until each rule has held once more or has failed.</summary>
@@ -210,7 +213,7 @@ internal sealed class SwarmRun : IFaultRun, IDisposable
     private void Tick()
     {
         Schedule.Tick();
-        ClockJumps.Tick();
+        Deadlines.Tick();
         foreach (var site in sites) site.Tick();
         Site.Cluster.RunFor(TickInterval);
         CrashBackoffs.Tick();

@@ -4,7 +4,13 @@ using System.Reactive.Disposables;
 namespace RxRaft.Testing;
 
 /// <summary>The clock and the timers of an Rx scheduler as a <see cref="TimeProvider"/>, in UTC.</summary>
-/// <remarks><c>FakeTimeProvider</c> does not fit: it has its own queue, whose order for equal times depends on its history.</remarks>
+/// <remarks>
+/// <para>
+/// Its clocks show whole milliseconds. <c>Task.Delay</c> drops the fraction of one, so a loop that waits for the rest of a time
+/// would otherwise end just before that time, and then spin for ever, because virtual time does not pass meanwhile.
+/// </para>
+/// <para><c>FakeTimeProvider</c> does not fit: it has its own queue, whose order for equal times depends on its history.</para>
+/// </remarks>
 internal sealed class SchedulerTimeProvider(IScheduler scheduler) : TimeProvider
 {
     private readonly IStopwatch stopwatch = scheduler.StartStopwatch();
@@ -15,32 +21,27 @@ internal sealed class SchedulerTimeProvider(IScheduler scheduler) : TimeProvider
     /// </summary>
     private readonly HashSet<SchedulerTimer> timers = [];
 
-    /// <summary>Runs the timeouts of token sources and of <c>WaitAsync</c>, which a jump of the wall clock must not shorten.</summary>
-    public IScheduler? Timeouts { get; init; }
-
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-    public override DateTimeOffset GetUtcNow() => scheduler.Now.ToUniversalTime();
+    public override DateTimeOffset GetUtcNow() => new(DropFraction(scheduler.Now.UtcTicks), TimeSpan.Zero);
 
     /// <remarks>Never 0, which code for the real clock often uses for "not started".</remarks>
-    public override long GetTimestamp() => TimeSpan.TicksPerDay + stopwatch.Elapsed.Ticks;
+    public override long GetTimestamp() => TimeSpan.TicksPerDay + DropFraction(stopwatch.Elapsed.Ticks);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         ArgumentNullException.ThrowIfNull(callback);
         var context = ExecutionContext.Capture();
-        var clock = IsTimeout(state) ? Timeouts ?? scheduler : scheduler;
         var timer = new SchedulerTimer(
-            clock, timers, context is null ? () => callback(state) : () => ExecutionContext.Run(context, callback.Invoke, state));
+            scheduler, timers, context is null ? () => callback(state) : () => ExecutionContext.Run(context, callback.Invoke, state));
         timer.Change(dueTime, period);
         lock (timers) timers.Add(timer);
         return timer;
     }
 
-    /// <remarks>The task of <c>WaitAsync</c> has no public type. A test notices if a later .NET renames it.</remarks>
-    private static bool IsTimeout(object? state) => state is CancellationTokenSource || state?.GetType().Name == "CancellationPromise`1";
+    private static long DropFraction(long ticks) => ticks - ticks % TimeSpan.TicksPerMillisecond;
 
     private sealed class SchedulerTimer(IScheduler scheduler, HashSet<SchedulerTimer> timers, Action callback) : ITimer
     {

@@ -17,9 +17,6 @@ internal sealed class TrackedWork(VirtualProcess process, WorkId? id)
     /// <summary>Whether it stands for a lock or the like. Any code of its process may be the holder.</summary>
     public bool IsHeldByProcess { get; init; }
 
-    /// <summary>When its latest short timer is due, on the clock of its process.</summary>
-    public DateTimeOffset LastTimerDueAt { get; set; }
-
     /// <summary>Ends its waits.</summary>
     public IScheduler Scheduler => field ??= process.CreateScheduler(this);
 }
@@ -35,7 +32,7 @@ internal interface IWorkObserver
     /// <inheritdoc cref="WorkTracker.RunRestartableAsync"/>
     Task RunRestartableAsync(VirtualProcess process, Type service, ServiceInstance run, CancellationToken stop);
 
-    /// <summary>Called when work starts a timer that no jump of the wall clock will shorten.</summary>
+    /// <summary>Called when work starts a timer.</summary>
     void OnTimerStarted(TrackedWork work, TimeSpan delay);
 
     /// <summary>Called between two turns, just before work continues after a wait.</summary>

@@ -11,9 +11,6 @@ internal sealed class VirtualProcess : IDisposable
     /// <summary>The name of the property that is violated by an exception of a service.</summary>
     public const string ServiceHealth = "Service Health";
 
-    /// <summary>A <c>TestScheduler</c> begins in the year 1, where subtracting a day throws. <c>FakeTimeProvider</c> begins here.</summary>
-    private static readonly DateTimeOffset FirstDay = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
     private readonly AsyncSubject<Unit> ended = new();
     private readonly Func<bool> isPaused;
     private readonly IScheduler clock;
@@ -22,20 +19,17 @@ internal sealed class VirtualProcess : IDisposable
 
     /// <param name="name">That of its node or client.</param>
     /// <param name="executor">Runs its code.</param>
-    /// <param name="clock">The clock of its machine.</param>
+    /// <param name="clock">The application clock of its machine.</param>
     /// <param name="isPaused">Returns whether the clock defers its actions at the moment.</param>
     public VirtualProcess(string name, CooperativeExecutor executor, IScheduler clock, Func<bool> isPaused)
     {
         (Name, Executor, this.clock, this.isPaused) = (name, executor, clock, isPaused);
         HostedServices = new(this, TrackedWork.HostedServices);
-        Scheduler = new ProcessScheduler(this, clock, GetWallClockOffset(clock), isForServices: true);
+        clockOffset = VirtualTime.GetDateOffset(clock);
+        Scheduler = CreateServiceScheduler(clock);
         Time = new SchedulerTimeProvider(Scheduler);
         context = new(HostedServices);
-        clockOffset = Scheduler.Now - clock.Now;
     }
-
-    public static TimeSpan GetWallClockOffset(IScheduler clock) =>
-        clock.Now < FirstDay ? FirstDay - DateTimeOffset.MinValue : TimeSpan.Zero;
 
     public string Name { get; }
 
@@ -65,6 +59,10 @@ internal sealed class VirtualProcess : IDisposable
 
     /// <inheritdoc cref="INodeHost.Bind"/>
     public IScheduler Bind(IScheduler scheduler) => new ProcessScheduler(this, scheduler, TimeSpan.Zero, isForServices: false);
+
+    /// <summary>Like <see cref="Bind"/>, for a scheduler that the code of users may call.</summary>
+    public IScheduler CreateServiceScheduler(IScheduler scheduler) =>
+        new ProcessScheduler(this, scheduler, clockOffset, isForServices: true);
 
     /// <summary>Returns a scheduler like <see cref="Scheduler"/>, each of whose actions ends a wait of some work.</summary>
     public IScheduler CreateScheduler(TrackedWork work) => new ProcessScheduler(this, clock, clockOffset, isForServices: true, work);

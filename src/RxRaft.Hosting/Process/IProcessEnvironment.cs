@@ -14,7 +14,7 @@ internal interface IProcessEnvironment
     /// <summary>The clock for timeouts. It is not that of the application, which may be a fake.</summary>
     TimeProvider Time { get; }
 
-    /// <summary>The date of the machine. Unlike <see cref="Time"/>, it follows the jumps of a simulation.</summary>
+    /// <summary>The date of the machine. Unlike <see cref="Time"/>, it follows a wall clock that a simulation sets.</summary>
     DateTimeOffset WallClock { get; }
 
     WorkTracker Work { get; }
@@ -25,8 +25,12 @@ internal interface IProcessEnvironment
     /// <summary>Returns a new random id.</summary>
     Guid CreateId();
 
-    /// <summary>Returns a scheduler for leases. The caller disposes of it, if it is disposable.</summary>
+    /// <summary>Returns a scheduler on the protocol clock. The caller disposes of it, if it is disposable.</summary>
     IScheduler CreateLeaseScheduler(string threadName);
+
+    /// <summary>Returns a scheduler on the same thread that uses the application clock. A real process returns the argument.</summary>
+    /// <remarks>See <see cref="Protocol.NodeState.ApplicationTime"/>.</remarks>
+    IScheduler WithApplicationClock(IScheduler scheduler) => scheduler;
 
     /// <summary>Lets the process report a failure when it exits, unless the application has set an exit code.</summary>
     void SetFailureExitCode();

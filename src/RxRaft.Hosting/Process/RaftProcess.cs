@@ -21,12 +21,19 @@ public sealed class RaftProcess : IDisposable
     /// <summary>The clock and the timers for leases. It ends with the host.</summary>
     /// <remarks>
     /// A <see cref="RxRaft.LeaseScheduler"/>, whatever scheduler the application has registered. In a simulation it is the virtual time of
-    /// this process.
+    /// this process, but stands still while the cluster is idle. So use it for renewals, and not for timeouts.
     /// </remarks>
     public IScheduler LeaseScheduler => leaseScheduler.Value;
 
+    /// <summary>For timeouts that the application can observe, such as that of a lock. It shares the thread of the leases.</summary>
+    /// <remarks>In a simulation, it continues while the cluster is idle.</remarks>
+    public IScheduler TimeoutScheduler => environment.WithApplicationClock(LeaseScheduler);
+
     /// <summary>For the replies and timers of workers, and for alarms. Their number grows, and renewals must not wait for them.</summary>
-    internal IScheduler WorkScheduler => workScheduler.Value;
+    internal IScheduler WorkScheduler => environment.WithApplicationClock(MonitorScheduler);
+
+    /// <summary>For periodic checks that find nothing new in an idle cluster. It shares the thread of the workers.</summary>
+    internal IScheduler MonitorScheduler => workScheduler.Value;
 
     /// <inheritdoc cref="IProcessEnvironment.Time"/>
     internal TimeProvider Time => environment.Time;
@@ -47,6 +54,6 @@ public sealed class RaftProcess : IDisposable
         if (OutlastsHost) return;
 
         if (leaseScheduler.IsValueCreated) (LeaseScheduler as IDisposable)?.Dispose();
-        if (workScheduler.IsValueCreated) (WorkScheduler as IDisposable)?.Dispose();
+        if (workScheduler.IsValueCreated) (MonitorScheduler as IDisposable)?.Dispose();
     }
 }

@@ -56,11 +56,13 @@ internal sealed class RunRecorder
     private SimulatedCluster ObservedCluster =>
         cluster ?? throw new InvalidOperationException(NotAttached);
 
+    private TimeSpan Now => ObservedCluster.ProtocolTime;
+
     private int NextEventNumber => scheduleEvents.Count;
 
     private int Add(ScheduleEvent scheduleEvent)
     {
-        scheduleEvents.Add(scheduleEvent);
+        scheduleEvents.Add(scheduleEvent with { ClockOffset = nodes[scheduleEvent.Node].ClockOffset });
         return scheduleEvent.Number;
     }
 
@@ -73,8 +75,8 @@ internal sealed class RunRecorder
                 hasMissedStep |= !isAlgorithmWrapped;
                 RecordSentMessages(stepped.Node, stepped.Transition);
                 break;
-            case SimulationEvent.Crashed crashed: RecordCrash(crashed.Node, crashed.At); break;
-            case SimulationEvent.Stopped stopped: RecordCrash(stopped.Node, stopped.At); break;     // the same for the algorithm
+            case SimulationEvent.Crashed crashed: RecordCrash(crashed.Node); break;
+            case SimulationEvent.Stopped stopped: RecordCrash(stopped.Node); break;     // the same for the algorithm
             case SimulationEvent.Sent sent: RecordCompletedWrite(sent.From); break;
         }
     }
@@ -88,7 +90,7 @@ internal sealed class RunRecorder
         if (node.PersistentState.Metadata is not null) node.Backups[new(node.PersistentState)] = NextEventNumber;
         node.PersistentState    = persistentState;
         node.CurrentEventNumber = Add(new ScheduleEvent.NodeStart(
-            NextEventNumber, started.At, started.Node, state.Identity.Discovery.ListedMembers,
+            NextEventNumber, Now, started.Node, state.Identity.Discovery.ListedMembers,
             state.Identity.Info.ConfiguredTimeouts.ApplyTo(state.Options), state.Identity.Info,
             backupNumber is null ? preparedState : None, backupNumber)
         {
@@ -97,11 +99,11 @@ internal sealed class RunRecorder
         RecordSentMessages(started.Node, started.Transition);
     }
 
-    private void RecordCrash(NodeId id, TimeSpan at)
+    private void RecordCrash(NodeId id)
     {
         var (node, persistentState) = (nodes[id], ObservedCluster.GetDurableState(id));
         Add(new ScheduleEvent.NodeCrash(
-            NextEventNumber, at, id, IsWriteCompleted: !ReferenceEquals(persistentState, node.PersistentState)));
+            NextEventNumber, Now, id, IsWriteCompleted: !ReferenceEquals(persistentState, node.PersistentState)));
         node.PersistentState = persistentState;
     }
 
@@ -113,13 +115,14 @@ internal sealed class RunRecorder
         if (ReferenceEquals(persistentState, node.PersistentState)) return;
 
         node.PersistentState = persistentState;
-        node.LastWriteNumber = Add(new ScheduleEvent.WriteCompletion(NextEventNumber, ObservedCluster.Now, id, IsNodeNotified: false));
+        node.LastWriteNumber = Add(new ScheduleEvent.WriteCompletion(NextEventNumber, Now, id, IsNodeNotified: false));
     }
 
     private void RecordInput(NodeState state, Input input)
     {
-        var (id, at) = (state.Self, ObservedCluster.Now);
+        var (id, at) = (state.Self, Now);
         isAlgorithmWrapped = true;
+        nodes[id].ClockOffset = input.ClockOffset;
         RecordCompletedWrite(id);
         nodes[id].CurrentEventNumber = input switch
         {
@@ -151,7 +154,7 @@ internal sealed class RunRecorder
         var write = (ScheduleEvent.WriteCompletion)scheduleEvents[writeNumber];
         var isDelayed = writeNumber < scheduleEvents.Count - 1;     // any later event delays it, even one of another node
         scheduleEvents[writeNumber] = write with { IsNodeNotified = !isDelayed, IsNotificationDelayed = isDelayed };
-        return isDelayed ? Add(new ScheduleEvent.WriteNotification(NextEventNumber, ObservedCluster.Now, write.Node)) : writeNumber;
+        return isDelayed ? Add(new ScheduleEvent.WriteNotification(NextEventNumber, Now, write.Node)) : writeNumber;
     }
 
     private MessageOrigin FindOrigin(NodeId from, NodeId to, RaftMessage message) =>
@@ -174,6 +177,9 @@ internal sealed class RunRecorder
     private sealed class ObservedNode
     {
         public required PersistentState PersistentState { get; set; }
+
+        /// <summary>That of its latest input.</summary>
+        public TimeSpan ClockOffset { get; set; }
 
         /// <summary>The content of the storage before each start, with the number of that start.</summary>
         public Dictionary<ReferenceKey, int> Backups { get; } = [];

@@ -12,8 +12,11 @@ internal abstract record ScheduleEvent
     /// <summary>Number that identifies the event. It stays the same when other events are removed from the schedule.</summary>
     public int Number { get; init; }
 
-    /// <summary>Virtual time of the event.</summary>
+    /// <summary>Virtual time of the event, without the time that was skipped.</summary>
     public TimeSpan At { get; init; }
+
+    /// <summary>The <see cref="Input.ClockOffset"/> of the node at that time.</summary>
+    public TimeSpan ClockOffset { get; init; }
 
     /// <summary>The node at which the event happens.</summary>
     public NodeId Node { get; init; }

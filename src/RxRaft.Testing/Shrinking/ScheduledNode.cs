@@ -25,7 +25,7 @@ internal sealed class ScheduledNode(
     private InMemorySnapshots snapshotStore = InMemorySnapshots.Empty;
     private Subject<Input> inputs = new();
     private IDisposable? subscription;
-    private TimeSpan startedAt;
+    private TimeSpan startedAt, clockOffset;
     private NodeState? state;
     private int currentEventNumber;
     private bool isNotificationDelayed;
@@ -52,7 +52,7 @@ internal sealed class ScheduledNode(
     /// <param name="message">The message of a <see cref="ScheduleEvent.MessageDelivery"/>; none if it was not sent.</param>
     public bool TryApply(ScheduleEvent scheduleEvent, Option<RaftMessage> message)
     {
-        currentEventNumber = scheduleEvent.Number;
+        (currentEventNumber, clockOffset) = (scheduleEvent.Number, scheduleEvent.ClockOffset);
         var isApplied = scheduleEvent switch
         {
             ScheduleEvent.NodeStart start => !IsRunning && Start(start),
@@ -107,10 +107,14 @@ internal sealed class ScheduledNode(
         var sources = new InputSources(
             Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());
         subscription = System.Reactive.Disposables.Disposable.Empty;
-        subscription = RaftPipeline.Run(boot, sources, ExecuteEffect, new SchedulerInputQueue(scheduler), scheduler, () => Clock, step)
+        subscription = RaftPipeline.Run(boot, sources, ExecuteEffect, new SchedulerInputQueue(scheduler), scheduler, () => Clock, Step)
             .Subscribe(OnTransition, Halt);
         return true;
     }
+
+    /// <remarks>A part of a schedule may lack a restart, after which the offsets began again.</remarks>
+    private Transition Step(NodeState before, Input input) =>
+        step(before, input with { ClockOffset = Durations.Max(clockOffset, before.Clock.Offset) });
 
     private void ReplaceStorage(PersistentState content) =>
         (PersistentState, snapshotStore) = (content, new InMemorySnapshots(CreateZeroedSnapshot(content.Log.Snapshot), None, None));

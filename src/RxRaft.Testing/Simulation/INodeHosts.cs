@@ -5,8 +5,12 @@ namespace RxRaft.Testing;
 /// <summary>Runs an application around each node of one cluster. RxRaft.Hosting.Testing implements it with .NET hosts.</summary>
 internal interface INodeHosts : IDisposable
 {
-    /// <summary>By how much the wall clock of the applications is ahead of the cluster's scheduler.</summary>
-    TimeSpan WallClockOffset { get; }
+    /// <summary>Whether all clients are connected and have no request on its way, and no lease is about to expire.</summary>
+    bool IsIdle { get; }
+
+    /// <summary>Returns whether the slowest monitor of the applications has had the time to react to the last activity.</summary>
+    /// <param name="quietTime">The time since that activity.</param>
+    bool IsSettled(TimeSpan quietTime);
 
     /// <summary>Creates the process for one start of a node. It does not run yet.</summary>
     INodeHost Create(SimulatedNode node);
@@ -14,8 +18,8 @@ internal interface INodeHosts : IDisposable
     /// <summary>Called after a crash that has ended only the process of a node, and not its machine.</summary>
     void OnKilled(NodeId node);
 
-    /// <inheritdoc cref="SimulatedCluster.AdvanceWallClock"/>
-    void AdvanceWallClock(TimeSpan duration);
+    /// <summary>Called when the wall clock of a node is set to an earlier time.</summary>
+    void OnWallClockSetBack();
 
     /// <summary>Finishes the work that is due at this instant.</summary>
     /// <exception cref="PropertyViolationException">A service has failed, or has left virtual time. Thrown only once.</exception>

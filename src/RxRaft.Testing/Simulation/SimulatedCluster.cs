@@ -20,9 +20,13 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 {
     private static readonly TimeSpan DefaultAwaitLimit = TimeSpan.FromMinutes(1);
 
+    /// <summary>The time between two checks of a condition. The longer one is for skips, in which only the clocks change.</summary>
+    private static readonly TimeSpan MinStep = TimeSpan.FromMilliseconds(1), MaxStep = TimeSpan.FromSeconds(1);
+
     private readonly IScheduler scheduler;
-    private readonly SimulatedClusterOptions options;
     private readonly IStopwatch stopwatch;
+    private readonly TimeSpan dateOffset;
+    private readonly SimulatedClusterOptions options;
     private readonly Map<Ascending<NodeId>, NodeId, SimulatedNode> nodesById;
     private readonly Subject<SimulationEvent> events = new();
     private readonly Subject<(NodeId Node, Effect Effect)> startingEffects = new();
@@ -38,19 +42,21 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public SimulatedCluster(SimulatedClusterOptions options, IScheduler scheduler)
     {
         (this.options, this.scheduler) = (options, scheduler);
-        stopwatch = scheduler.StartStopwatch();
+        (stopwatch, dateOffset) = (scheduler.StartStopwatch(), VirtualTime.GetDateOffset(scheduler));
+        Skips = new(scheduler);
+        ProtocolClock = SimulatedClock.ForProtocol(scheduler, Skips, rate: 1);
+        Idle = new(this, Skips);
 
         var random = new SeededRandom(options.Seed);
         Nodes = options.Configuration.Members.Concat(options.NewMembers).ToSortedIds();
         var clockRandom = new SeededRandom(~options.Seed);
-        Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), clockRandom, options.Network, toSeq(Nodes), PublishEvent);
+        Network = new SimulatedNetwork(this, random.Fork(), clockRandom, options.Network);
         properties = new ClusterProperties(this) { OnViolation = ThrowInScheduler };
         determinism = new(properties);
         options = determinism.AddTo(options);
-        nodesById = NodeMap.From(Nodes.Select(id => (id, new SimulatedNode(
-            id, options, scheduler, Network, random.Fork(), () => Now, GetTrueWallClock, PublishEvent, OnEffectStarting)))
-            .ToList());
+        nodesById = NodeMap.From(Nodes.Select(id => (id, new SimulatedNode(id, options, this, random.Fork(), OnEffectStarting))).ToList());
         Hosts = options.CreateHosts?.Invoke(this);
+        if (options.SkipIdleTime && VirtualTime.IsVirtual(scheduler)) Idle.Start();
     }
 
     /// <summary>The seed that reproduces this run.</summary>
@@ -58,6 +64,10 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     /// <summary>Simulated time since the cluster was created. The nodes' own clocks run faster or slower.</summary>
     public TimeSpan Now => stopwatch.Elapsed;
+
+    /// <summary>The date and time that a correct wall clock shows, as <see cref="ApplyContext.WallClock"/> does.</summary>
+    /// <remarks>It follows the scheduler. If the scheduler begins in the year 1, this clock begins on 2025-01-01 at midnight UTC.</remarks>
+    public DateTimeOffset WallClock => scheduler.Now + dateOffset + WallClockOffset;
 
     /// <summary>The network between the nodes: cuts and restores links, and counts messages.</summary>
     public SimulatedNetwork Network { get; }
@@ -133,7 +143,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public StorageBackup BackUpStorage(NodeId node) => nodesById[node].Storage.BackUp();
 
     /// <summary>Replaces the storage of a node that is not running by a backup, or by <see cref="StorageBackup.Blank"/>.</summary>
-    public void RestoreStorage(NodeId node, StorageBackup backup) => nodesById[node].RestoreStorage(backup);
+    public void RestoreStorage(NodeId node, StorageBackup backup) => Disturb(node).RestoreStorage(backup);
 
     /// <summary>Sets the <see cref="RaftNodeOptions.InitialConfiguration"/> for the next starts of a node.</summary>
     public void SetListedMembers(NodeId node, ClusterConfiguration members) => nodesById[node].Deployment.ListedMembers = members;
@@ -159,7 +169,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// Clears the storage of a node that is not running. From then on the node starts without an initial configuration, and
     /// waits until it is added to the cluster: the correct procedure for a node that has lost its storage.
     /// </summary>
-    public void WipeStorage(NodeId node) => nodesById[node].WipeStorage();
+    public void WipeStorage(NodeId node) => Disturb(node).WipeStorage();
 
     /// <summary>Starts every node that is not running.</summary>
     public SimulatedCluster Start()
@@ -169,13 +179,13 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     }
 
     /// <summary>Starts a node that is not running, for the first time or again, from its durable state.</summary>
-    public void Restart(NodeId node) => nodesById[node].Start(Hosts);
+    public void Restart(NodeId node) => Disturb(node).Start(Hosts);
 
     /// <summary>Cuts the power of a running node's machine. The node loses everything that is not durable, and is silent.</summary>
     public void PowerOff(NodeId node)
     {
         Hosts?.Settle();
-        nodesById[node].Crash();
+        Disturb(node).Crash();
     }
 
     /// <summary>Like <see cref="PowerOff"/>, but only the process ends: its machine refuses the connections that reach it.</summary>
@@ -190,13 +200,17 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// Crashes the node that reaches a point, in the middle of its step. Only one point is active at a time. A point that has
     /// passed already, or is never reached, has no effect.
     /// </summary>
-    public void CrashAt(CrashPoint point) => crashPoint = point;
+    public void CrashAt(CrashPoint point)
+    {
+        Skips.NoteActivity();
+        crashPoint = point;
+    }
 
     /// <summary>
     /// Pauses the process of a running node, like a garbage collection. The clock of the node continues. Work that becomes due during the
     /// pause is done after it.
     /// </summary>
-    public void Pause(NodeId node, TimeSpan duration) => nodesById[node].Pause(duration);
+    public void Pause(NodeId node, TimeSpan duration) => Disturb(node).Pause(duration);
 
     /// <summary>Freezes the state machine of a running node, like a command that hangs. The node still votes and replicates.</summary>
     /// <param name="node">The node.</param>
@@ -221,27 +235,15 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// Whether the node's clock misses this time, as in some paused virtual machines. Leases are not safe then (§6.4.1).
     /// </param>
     /// <exception cref="InvalidOperationException">The node is not running.</exception>
-    public void Suspend(NodeId node, TimeSpan duration, bool stopsClock = false) => nodesById[node].Suspend(duration, stopsClock);
+    public void Suspend(NodeId node, TimeSpan duration, bool stopsClock = false) => Disturb(node).Suspend(duration, stopsClock);
 
     /// <summary>Sets a node's wall clock, also for its later starts. A running node notices that within a quarter of a second.</summary>
     /// <param name="node">The node.</param>
-    /// <param name="offset">By how much it is ahead of the cluster's scheduler; negative if it is behind. By default 0.</param>
-    public void SetWallClockOffset(NodeId node, TimeSpan offset) => nodesById[node].WallClockOffset = offset;
-
-    /// <summary>Moves the wall clock of all nodes and clients ahead, so a test need not simulate the hours until a nightly job.</summary>
-    /// <remarks>
-    /// Run the cluster for some seconds afterwards: wall-clock timers of state machines that are due then fire. Waits of services for
-    /// more than two minutes, on the injected <c>TimeProvider</c> or <c>IScheduler</c>, end earlier by this duration. Shorter waits,
-    /// stopwatches, leases, <see cref="ApplyContext.ElapsedTime"/> and <see cref="Now"/> do not change. Rx's <c>Delay</c> uses a stopwatch.
-    /// The timeouts of <c>CancellationTokenSource</c> and <c>WaitAsync</c> do not change either.
-    /// </remarks>
-    /// <exception cref="ArgumentOutOfRangeException">The duration is negative.</exception>
-    public void AdvanceWallClock(TimeSpan duration)
+    /// <param name="offset">By how much it is ahead of <see cref="WallClock"/>; negative if it is behind. By default 0.</param>
+    public void SetWallClockOffset(NodeId node, TimeSpan offset)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
-        Hosts?.Settle();
-        SkippedTime += duration;
-        Hosts?.AdvanceWallClock(duration);
+        if (offset < Disturb(node).WallClockOffset) Hosts?.OnWallClockSetBack();
+        nodesById[node].WallClockOffset = offset;
     }
 
     /// <summary>
@@ -252,7 +254,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     {
         if (!options.Storage.CanFillUp)
             throw new InvalidOperationException($"The disks are unlimited: set {nameof(StorageFaults.CanFillUp)} in the storage options");
-        nodesById[node].Storage.Space.OnNext(space == DiskSpace.Unlimited ? DiskSpace.Sufficient : space);
+        Disturb(node).Storage.Space.OnNext(space == DiskSpace.Unlimited ? DiskSpace.Sufficient : space);
     }
 
     /// <summary>Makes the disk of a node slow, running or not. A write that has already started keeps its latency.</summary>
@@ -262,10 +264,10 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public void SlowDownStorage(NodeId node, TimeSpan latency)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(latency, TimeSpan.Zero);
-        nodesById[node].Storage.ExtraLatency = latency;
+        Disturb(node).Storage.ExtraLatency = latency;
     }
 
-    /// <summary>Advances virtual time.</summary>
+    /// <summary>Advances virtual time. Idle time costs almost nothing: see <see cref="SimulatedClusterOptions.SkipIdleTime"/>.</summary>
     /// <exception cref="PropertyViolationException">A safety property did not hold, or a service has failed.</exception>
     /// <exception cref="InvalidOperationException">The scheduler runs in real time.</exception>
     public void RunFor(TimeSpan duration)
@@ -273,14 +275,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         isInRunFor = true;
         try
         {
-            switch (scheduler)
-            {
-                case VirtualTimeSchedulerBase<long, long> ticks: ticks.AdvanceBy(duration.Ticks); break;
-                case VirtualTimeSchedulerBase<DateTimeOffset, TimeSpan> history: history.AdvanceBy(duration); break;
-                default:
-                    throw new InvalidOperationException(
-                        $"{scheduler.GetType().Name} runs in real time; use a virtual-time scheduler such as TestScheduler");
-            }
+            VirtualTime.Advance(scheduler, duration);
         }
         finally
         {
@@ -292,6 +287,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     }
 
     /// <summary>Advances virtual time, millisecond by millisecond, until a condition holds.</summary>
+    /// <remarks>While the cluster is idle, the condition is checked after each action of the scheduler, and once a second.</remarks>
     /// <exception cref="LivenessException">The condition has not held within the limit.</exception>
     /// <inheritdoc cref="RunFor"/>
     public void RunUntil(Func<SimulatedCluster, bool> condition, TimeSpan limit)
@@ -302,11 +298,17 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     /// <summary>Advances virtual time, millisecond by millisecond, until a condition holds or the limit has passed.</summary>
     /// <returns>Whether the condition holds; false if it did not within the limit.</returns>
+    /// <inheritdoc cref="RunUntil" path="/remarks"/>
     /// <inheritdoc cref="RunFor"/>
     public bool TryRunUntil(Func<SimulatedCluster, bool> condition, TimeSpan limit)
     {
         var start = Now;
-        while (!condition(this) && Now - start < limit) RunFor(TimeSpan.FromMilliseconds(1));
+        while (!condition(this) && Now - start < limit)
+        {
+            if (Skips.IsSkipping) RunToNextAction(Durations.Min(limit - (Now - start), MaxStep));
+            else RunFor(MinStep);
+        }
+
         return condition(this);
     }
 
@@ -361,9 +363,30 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         {
             foreach (var node in RunningNodes) nodesById[node].Close();
             Hosts?.Dispose();
+            Idle.Dispose();
             events.OnCompleted();
         }
     }
+
+    /// <summary>By how much a fault has set the wall clocks of all nodes and clients ahead.</summary>
+    internal TimeSpan WallClockOffset { get; set; }
+
+    /// <inheritdoc cref="TimeSkips.ProtocolTime"/>
+    internal TimeSpan ProtocolTime => Skips.ProtocolTime;
+
+    internal TimeSkips Skips { get; }
+
+    internal IdleDetector Idle { get; }
+
+    /// <summary>The protocol clock of the network. It does not drift.</summary>
+    internal IScheduler ProtocolClock { get; }
+
+    /// <summary>Creates the clocks of a node or a client.</summary>
+    internal MachineClocks CreateClocks(SeededRandom random) => new(scheduler, Skips, options.MaxClockDrift, random);
+
+    /// <summary>Advances virtual time to the next action of the scheduler, but at most by a limit, and at least by a millisecond.</summary>
+    internal void RunToNextAction(TimeSpan limit) =>
+        RunFor(Durations.Max(MinStep, Durations.Min(VirtualTime.FindNextAction(scheduler) ?? limit, limit)));
 
     /// <summary>The applications around the nodes; null if the nodes run alone.</summary>
     internal INodeHosts? Hosts { get; }
@@ -396,6 +419,14 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     internal bool IsPaused(NodeId node) => nodesById[node].IsPaused;
 
+    internal bool IsPausedOrFrozen(NodeId node) => nodesById[node] is { IsPaused: true } or { IsStateMachineFrozen: true };
+
+    /// <summary>Whether a node is going to crash at a later effect.</summary>
+    internal bool HasCrashPoint => crashPoint.Exists(point => point.EffectNumber > EffectCount);
+
+    /// <inheritdoc cref="SimulatedNode.Post"/>
+    internal void Post(NodeId node, Action<RaftNode> action) => nodesById[node].Post(action);
+
     /// <summary>Crashes a node if it runs, makes a change, and starts the node.</summary>
     internal void Redeploy(NodeId node, Action change)
     {
@@ -416,15 +447,9 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <summary>Null if the node does not run. Its host may.</summary>
     internal RaftNode? FindNode(NodeId node) => nodesById[node].Node;
 
-    /// <summary>The sum of all calls of <see cref="AdvanceWallClock"/>.</summary>
-    internal TimeSpan SkippedTime { get; private set; }
-
-    /// <summary>What a right wall clock shows. With services it is their time, which they may compare with that of a command.</summary>
-    internal DateTimeOffset GetTrueWallClock() => Scheduler.Now + SkippedTime + (Hosts?.WallClockOffset ?? TimeSpan.Zero);
-
     internal DateTimeOffset GetWallClock(NodeId node) => nodesById[node].GetWallClock();
 
-    internal double GetClockRate(NodeId node) => nodesById[node].ClockRate;
+    internal double GetClockRate(NodeId node) => nodesById[node].Clocks.Rate;
 
     PersistentState IClusterView.GetDurableState(NodeId node) => GetDurableState(node);
 
@@ -439,6 +464,24 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         throw new LivenessException(
             TextFormat.Invariant($"The task has not completed within {limit.TotalSeconds} s of virtual time, seed {Seed}. ")
             + "Check that its process still runs and reaches a majority of the nodes, or pass a longer limit");
+    }
+
+    /// <summary>A test that advances its scheduler itself must not pass despite a violation.</summary>
+    private void ThrowInScheduler(PropertyViolationException violation)
+    {
+        if (isInRunFor || !VirtualTime.IsVirtual(scheduler)) return;
+
+        scheduler.Schedule(() =>
+        {
+            if (!isInRunFor) throw violation;
+        });
+    }
+
+    /// <summary>Returns a node for a fault. The cluster is then no longer idle.</summary>
+    private SimulatedNode Disturb(NodeId node)
+    {
+        Skips.NoteActivity();
+        return nodesById[node];
     }
 
     private Option<CrashMoment> OnEffectStarting(NodeId node, Effect effect)
@@ -459,23 +502,12 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
             Network.RefuseConnection(peer, node);
     }
 
-    /// <summary>A test that advances its scheduler itself must not pass despite a violation.</summary>
-    private void ThrowInScheduler(PropertyViolationException violation)
-    {
-        if (isInRunFor || scheduler is not (VirtualTimeSchedulerBase<long, long> or VirtualTimeSchedulerBase<DateTimeOffset, TimeSpan>))
-            return;
-
-        scheduler.Schedule(() =>
-        {
-            if (!isInRunFor) throw violation;
-        });
-    }
-
     internal void PublishEvent(SimulationEvent currentEvent)
     {
         if (currentEvent is SimulationEvent.Stepped { Transition.State: { Role: Role.Leader, CurrentTerm: var term } })
             lastLeaderTerm = term > lastLeaderTerm ? term : lastLeaderTerm;
         if (currentEvent is SimulationEvent.Stopped stopped) RefuseConnectionsTo(stopped.Node);
+        Idle.OnEvent(currentEvent);
         properties.CheckEvent(currentEvent);
         events.OnNext(currentEvent);
     }

@@ -43,6 +43,16 @@ public sealed record SimulatedClusterOptions
     public double MaxClockDrift { get; init; } = 0.02;
 
     /// <summary>
+    /// Whether the simulation leaves out the heartbeats, renewals and monitoring of an idle cluster, so that days pass at once. By default
+    /// true. Turn it off to see or count every message of a long test. It has no effect on a real-time scheduler.
+    /// </summary>
+    /// <remarks>
+    /// A cluster is idle after 75 s without calls, commands and faults, if all running processes reach its leader. The next call,
+    /// fault or deadline ends that. All clocks of the application continue meanwhile, and its timers fire as they would otherwise.
+    /// </remarks>
+    public bool SkipIdleTime { get; init; } = true;
+
+    /// <summary>
     /// The algorithm. By default <see cref="Raft.Step"/>. A variant with a planted defect shows what a rule of the algorithm
     /// is for, or whether a test detects the defect.
     /// </summary>

@@ -13,22 +13,21 @@ public sealed class SimulatedNetwork
 {
     private readonly IScheduler scheduler;
     private readonly IStopwatch stopwatch;
+    private readonly SimulatedCluster cluster;
     private readonly SeededRandom random, clockRandom;
     private readonly Dictionary<NodeId, Subject<Input.Receive>> inboxes;
     private readonly Dictionary<NodeId, Subject<SimulationEvent.Delivered>> deliveries;
     private readonly Map<Ascending<NodeId>, NodeId, Subject<NodeId>> refusals, busyLinks;
-    private readonly Action<SimulationEvent> publishEvent;
     private ImmutableHashSet<(NodeId From, NodeId To)> cutLinks = [];
     private NodeIds isolatedNodes = [];
     private ImmutableSortedSet<string> isolatedClients = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
     private readonly Dictionary<(NodeId From, NodeId To), TimeSpan> lastArrivals = [];
 
-    internal SimulatedNetwork(
-        IScheduler scheduler, IStopwatch stopwatch, SeededRandom random, SeededRandom clockRandom, NetworkFaults faults, Seq<NodeId> nodes,
-        Action<SimulationEvent> publishEvent)
+    internal SimulatedNetwork(SimulatedCluster cluster, SeededRandom random, SeededRandom clockRandom, NetworkFaults faults)
     {
-        (this.scheduler, this.stopwatch, this.random, this.publishEvent) = (scheduler, stopwatch, random, publishEvent);
-        this.clockRandom = clockRandom;
+        (this.cluster, scheduler, this.random, this.clockRandom) = (cluster, cluster.ProtocolClock, random, clockRandom);
+        stopwatch = scheduler.StartStopwatch();
+        var nodes = toSeq(cluster.Nodes);
         Faults = faults;
         inboxes = nodes.ToDictionary(node => node, _ => new Subject<Input.Receive>());
         deliveries = nodes.ToDictionary(node => node, _ => new Subject<SimulationEvent.Delivered>());
@@ -42,6 +41,7 @@ public sealed class SimulatedNetwork
         get;
         set
         {
+            cluster.Skips.NoteActivity();
             field = value;
             OnChanged?.Invoke();
         }
@@ -125,13 +125,13 @@ public sealed class SimulatedNetwork
     private void PublishChange(string description)
     {
         OnChanged?.Invoke();
-        publishEvent(new SimulationEvent.LinksChanged(stopwatch.Elapsed, description));
+        cluster.PublishEvent(new SimulationEvent.LinksChanged(cluster.Now, description));
     }
 
     private void Send(NodeId from, NodeId to, RaftMessage message)
     {
         CountMessage(message);
-        publishEvent(new SimulationEvent.Sent(stopwatch.Elapsed, from, to, message));
+        cluster.PublishEvent(new SimulationEvent.Sent(cluster.Now, from, to, message));
 
         var dice = GetRandom(message);
         var isLost = dice.NextBool(Faults.LossProbability);
@@ -169,9 +169,9 @@ public sealed class SimulatedNetwork
         else if (!inboxes[to].HasObservers) DropMessage(from, to, message, LossCause.NodeDown);
         else
         {
-            var delivery = new SimulationEvent.Delivered(stopwatch.Elapsed, from, to, message);
+            var delivery = new SimulationEvent.Delivered(cluster.Now, from, to, message);
             deliveries[to].OnNext(delivery);
-            publishEvent(delivery);
+            cluster.PublishEvent(delivery);
             inboxes[to].OnNext(new Input.Receive(from, message));
         }
     }
@@ -179,7 +179,7 @@ public sealed class SimulatedNetwork
     private void DropMessage(NodeId from, NodeId to, RaftMessage message, LossCause cause)
     {
         Traffic = Traffic with { LostMessageCount = Traffic.LostMessageCount + 1 };
-        publishEvent(new SimulationEvent.Lost(stopwatch.Elapsed, from, to, message, cause));
+        cluster.PublishEvent(new SimulationEvent.Lost(cluster.Now, from, to, message, cause));
     }
 
     private void CountMessage(RaftMessage message)

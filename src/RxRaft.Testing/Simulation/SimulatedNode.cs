@@ -9,47 +9,32 @@ internal sealed class SimulatedNode
 {
     private readonly NodeId id;
     private readonly SimulatedClusterOptions options;
-    private readonly SimulatedNetwork network;
     private readonly SeededRandom random;
-    private readonly Func<TimeSpan> getNow;
-    private readonly Action<SimulationEvent> publishEvent;
+    private readonly SimulatedCluster cluster;
     private readonly Func<NodeId, Effect, Option<CrashMoment>> onEffectStarting;
-    private readonly PausingScheduler processScheduler;
-    private readonly DriftingScheduler clockScheduler;
     private readonly PausingScheduler applyScheduler;
-    private readonly Func<DateTimeOffset> getTrueWallClock;
     private IStopwatch stopwatch;
     private NodeRun currentRun = new(seed: null);
 
     /// <summary>Creates a node that is not running.</summary>
     /// <param name="id">The id of the node.</param>
     /// <param name="options">The options of the cluster.</param>
-    /// <param name="scheduler">The scheduler of the cluster. The clock of the node is derived from it.</param>
-    /// <param name="network">The network of the cluster.</param>
+    /// <param name="cluster">Has the time and the network, and receives the events of this node.</param>
     /// <param name="random">A random number generator for this node only.</param>
-    /// <param name="getNow">Returns the simulated time of the cluster.</param>
-    /// <param name="getTrueWallClock">Returns what a right wall clock shows.</param>
-    /// <param name="publishEvent">Receives the events of this node.</param>
     /// <param name="onEffectStarting">
     /// Called before each effect of the node. Returns the moment at which the node crashes in it, or none.
     /// </param>
     public SimulatedNode(
-        NodeId id, SimulatedClusterOptions options, IScheduler scheduler, SimulatedNetwork network, SeededRandom random,
-        Func<TimeSpan> getNow, Func<DateTimeOffset> getTrueWallClock, Action<SimulationEvent> publishEvent,
+        NodeId id, SimulatedClusterOptions options, SimulatedCluster cluster, SeededRandom random,
         Func<NodeId, Effect, Option<CrashMoment>> onEffectStarting)
     {
-        (this.id, this.options, this.network, this.random) = (id, options, network, random);
-        (this.getNow, this.publishEvent, this.onEffectStarting) = (getNow, publishEvent, onEffectStarting);
-        this.getTrueWallClock = getTrueWallClock;
+        (this.id, this.options, this.cluster, this.random, this.onEffectStarting) = (id, options, cluster, random, onEffectStarting);
         Deployment = new(id, options);
-        var maxDeviation = options.MaxClockDrift / 2;
-        processScheduler = new PausingScheduler(scheduler);
-        ClockRate = random.NextBetween(1 - maxDeviation, 1 + maxDeviation);
-        clockScheduler = new DriftingScheduler(processScheduler, ClockRate);
-        applyScheduler = new PausingScheduler(clockScheduler);
-        ApplyCost = new(applyScheduler, clockScheduler);
-        stopwatch = clockScheduler.StartStopwatch();
-        Storage = new SimulatedStorage(clockScheduler, random.Fork(), options.Storage);
+        Clocks = cluster.CreateClocks(random);
+        applyScheduler = new PausingScheduler(Clocks.Protocol);
+        ApplyCost = new(applyScheduler, Clocks.Protocol);
+        stopwatch = Clocks.Protocol.StartStopwatch();
+        Storage = new SimulatedStorage(Clocks.Protocol, random.Fork(), options.Storage);
         Storage.Initialize(Deployment.AddBootstrap(PersistentState.Empty), default);
         State = CreateState(Deployment.Protocol);
     }
@@ -58,8 +43,7 @@ internal sealed class SimulatedNode
 
     public NodeDeployment Deployment { get; }
 
-    /// <summary>The node's own clock. It drifts, and its actions wait during a pause.</summary>
-    public IScheduler Clock => clockScheduler;
+    public MachineClocks Clocks { get; }
 
     /// <summary>The running process of the application; null if there is none, or the node runs alone.</summary>
     public INodeHost? Host { get; private set; }
@@ -69,15 +53,14 @@ internal sealed class SimulatedNode
 
     public SimulatedStorage Storage { get; }
 
-    /// <summary>Time on the node's clock per simulated time.</summary>
-    public double ClockRate { get; }
-
-    /// <summary>By how much the node's wall clock is ahead of the cluster's scheduler. That clock does not drift, as with NTP.</summary>
+    /// <summary>By how much the node's wall clock is ahead of that of the cluster. That clock does not drift, as with NTP.</summary>
     public TimeSpan WallClockOffset { get; set; }
 
     public ApplyCost ApplyCost { get; }
 
-    public bool IsPaused => processScheduler.IsPaused;
+    public bool IsPaused => Clocks.Pauses.IsPaused;
+
+    public bool IsStateMachineFrozen => applyScheduler.IsPaused;
 
     /// <summary>The running node; null while it is not running.</summary>
     public RaftNode? Node { get; private set; }
@@ -118,7 +101,7 @@ internal sealed class SimulatedNode
         if (hosts is not null)
         {
             Host = hosts.Create(this);
-            Storage.Scheduler = Host.Bind(clockScheduler);
+            Storage.Scheduler = Host.Bind(Clocks.Protocol);
             Host.Start();
             return;
         }
@@ -127,7 +110,7 @@ internal sealed class SimulatedNode
         {
             Id                   = id,
             InitialConfiguration = Deployment.ListedMembers,
-            Transport            = network.CreateTransport(id),
+            Transport            = cluster.Network.CreateTransport(id),
             Storage              = Storage,
             Protocol             = settings,
             RequestTimeout       = Timeout.InfiniteTimeSpan,        // a test decides how long it waits
@@ -138,12 +121,16 @@ internal sealed class SimulatedNode
     public RaftNode StartNode(Func<RaftNodeOptions, RaftNode> start, RaftNodeOptions nodeOptions)
     {
         var run = currentRun;
-        stopwatch = clockScheduler.StartStopwatch();
+        stopwatch = Clocks.Protocol.StartStopwatch();
+
+        var unrecordedTime = cluster.Idle.GetUnrecordedTime(Storage.DurableState.Log);
+        var skippedBefore = cluster.Skips.SkippedTime;
         var hooks = new SimulationHooks
         {
             StartId          = Deployment.GetStartId(Storage.DurableState),
             MaxLibraryLevel  = Deployment.MaxLibraryLevel,
-            Threads          = requests => new VirtualThreads(Bind(clockScheduler), requests) { StateMachine = Bind(applyScheduler) },
+            Threads          = CreateThreads,
+            GetClockOffset   = () => unrecordedTime + cluster.Skips.SkippedTime - skippedBefore,
             WallClock        = GetWallClock,
             Step             = options.Step,
             InterceptEffects = perform => effect => PerformEffect(run, perform, effect),
@@ -160,7 +147,18 @@ internal sealed class SimulatedNode
         if (run.HasEnded && Node is not null) Crash();
         return node;
 
-        IScheduler Bind(IScheduler scheduler) => Host?.Bind(scheduler) ?? scheduler;
+        INodeThreads CreateThreads(RequestQueue requests) => new VirtualThreads(Bind(Clocks.Protocol), requests)
+        {
+            StateMachine = Bind(applyScheduler),
+            ApplicationTimers = Bind(Clocks.Application),
+        };
+    }
+
+    /// <summary>Lets the process of a running node call an action, as soon as it is not paused.</summary>
+    public void Post(Action<RaftNode> action)
+    {
+        var running = Node!;
+        Bind(Clocks.Protocol).Schedule(() => action(running));
     }
 
     /// <summary>Called when the process of the application has ended by itself.</summary>
@@ -173,15 +171,15 @@ internal sealed class SimulatedNode
     public void Pause(TimeSpan duration)
     {
         ThrowIfNotRunning();
-        processScheduler.Pause(duration);
-        publishEvent(new SimulationEvent.Paused(getNow(), id, duration));
+        Clocks.Pauses.Pause(duration);
+        cluster.PublishEvent(new SimulationEvent.Paused(cluster.Now, id, duration));
     }
 
     public void Suspend(TimeSpan duration, bool stopsClock)
     {
         ThrowIfNotRunning();
-        processScheduler.Suspend(duration, stopsClock);
-        publishEvent(new SimulationEvent.Paused(getNow(), id, duration));
+        Clocks.Pauses.Suspend(duration, stopsClock);
+        cluster.PublishEvent(new SimulationEvent.Paused(cluster.Now, id, duration));
     }
 
     public void FreezeStateMachine(TimeSpan duration)
@@ -196,17 +194,19 @@ internal sealed class SimulatedNode
         var running = Node;
         Node = null;
         StopSilently(running);
-        processScheduler.DiscardDeferredActions();
+        Clocks.Pauses.DiscardDeferredActions();
         Storage.Crash();
-        publishEvent(new SimulationEvent.Crashed(getNow(), id));
+        cluster.PublishEvent(new SimulationEvent.Crashed(cluster.Now, id));
     }
 
     /// <summary>Stops the node at the end of the simulation, without an event.</summary>
     public void Close() => StopSilently(Node);
 
-    /// <summary>Virtual time begins in the year 1, before which there is no date.</summary>
+    /// <remarks>An offset cannot move it before the year 1.</remarks>
     public DateTimeOffset GetWallClock() =>
-        new(Math.Max(0, getTrueWallClock().UtcTicks + WallClockOffset.Ticks), TimeSpan.Zero);
+        new(Math.Max(0, cluster.WallClock.UtcTicks + WallClockOffset.Ticks), TimeSpan.Zero);
+
+    private IScheduler Bind(IScheduler scheduler) => Host?.Bind(scheduler) ?? scheduler;
 
     private void StopSilently(RaftNode? running)
     {
@@ -268,9 +268,9 @@ internal sealed class SimulatedNode
         State = transition.State;
         try
         {
-            publishEvent(isFirst
-                ? new SimulationEvent.Started(getNow(), id, transition)
-                : new SimulationEvent.Stepped(getNow(), id, before, transition));
+            cluster.PublishEvent(isFirst
+                ? new SimulationEvent.Started(cluster.Now, id, transition)
+                : new SimulationEvent.Stepped(cluster.Now, id, before, transition));
         }
         catch (Exception failure) when (!isFirst)
         {
@@ -286,7 +286,7 @@ internal sealed class SimulatedNode
         Node = null;
         run.HasEnded = true;
         Storage.Crash();
-        publishEvent(new SimulationEvent.Stopped(getNow(), id));
+        cluster.PublishEvent(new SimulationEvent.Stopped(cluster.Now, id));
     }
 
     private void OnHalted(Exception cause)
@@ -294,9 +294,9 @@ internal sealed class SimulatedNode
         Node = null;
         currentRun.HasEnded = true;
         KillHost();
-        processScheduler.DiscardDeferredActions();
+        Clocks.Pauses.DiscardDeferredActions();
         Storage.Crash();
-        publishEvent(new SimulationEvent.Halted(getNow(), id, cause));
+        cluster.PublishEvent(new SimulationEvent.Halted(cluster.Now, id, cause));
     }
 
     /// <summary>One run of the node, from a start to the next stop.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
+using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
 
@@ -80,7 +81,8 @@ internal sealed class FeedCheck<TState>
         {
             subscription.Dispose();
             nextMove.Dispose();
-            nextMove = check.Cluster.Schedule(TimeSpan.FromMilliseconds(isSettling ? 2_000 : 10 + Random.NextInt(600)), Move);
+            var stay = TimeSpan.FromMilliseconds(isSettling ? 2_000 : 10 + Random.NextInt(600));
+            nextMove = check.Cluster.ProtocolClock.Schedule(stay, Move);
             IsCaughtUp = false;
             node = isSettling ? check.Cluster.Leader ?? ChooseNode() : ChooseNode();
             if (!check.Cluster.IsRunning(node)) return;

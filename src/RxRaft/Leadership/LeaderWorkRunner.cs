@@ -10,7 +10,7 @@ namespace RxRaft;
 /// <summary>What all leader work of a node shares.</summary>
 /// <param name="Leases">The node's lease.</param>
 /// <param name="Timers">Ends the backoffs before restarts. It must not run code of the application.</param>
-/// <param name="Now">The node's clock.</param>
+/// <param name="Now">The node's application clock.</param>
 /// <param name="Cancel">Cancels the token of the work at once. Its callbacks may run later.</param>
 /// <param name="CreateLog">Gets the name of the work with its term.</param>
 internal sealed record LeaderWorkServices(

@@ -56,7 +56,7 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
     {
         var cancellation = new CancellationTokenSource();       // never disposed, because the timer may be running at that moment
         using var registration = leaseLost.Register(Cancel);
-        using var timer = node.Threads.Timers.Schedule(timeout, Cancel);
+        using var timer = node.Threads.ApplicationTimers.Schedule(timeout, Cancel);
         try
         {
             using var scope = new EssentialScope();

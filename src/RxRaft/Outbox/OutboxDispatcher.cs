@@ -26,12 +26,12 @@ internal sealed class OutboxDispatcher<T>
     public OutboxDispatcher(NodeRuntime node, Func<Outbox<T>?> getOutbox, OutboxOptions options, OutboxReports reports)
     {
         (this.node, this.getOutbox, this.reports) = (node, getOutbox, reports);
-        steps = new(node.Threads.Observers, node.Threads.Timers);
-        schedule = new(steps, () => node.View.Now, new(options), () => CreateInput(new OutboxEvent.Tick()), Execute);
+        steps = new(node.Threads.Observers, node.Threads.ApplicationTimers);
+        schedule = new(steps, () => node.View.ApplicationTime, new(options), () => CreateInput(new OutboxEvent.Tick()), Execute);
     }
 
     public DateTimeOffset WallClock =>
-        new(node.View.State.Clock.GetWallClock(node.View.Now) * TimeSpan.TicksPerMillisecond, TimeSpan.Zero);
+        new(node.View.State.Clock.GetWallClock(node.View.ApplicationTime) * TimeSpan.TicksPerMillisecond, TimeSpan.Zero);
 
     public void BeginLease(OutboxAttempts<T> ofLease) => steps.Schedule(() =>
     {

@@ -68,7 +68,7 @@ internal sealed class StepReader(int maxItems)
             _ => throw new InvalidFrameException(
                 $"an input of kind {(int)step.Kind}; the highest known kind is {(int)Enum.GetValues<Kind>()[^1]}"),
         };
-        return input with { At = new(TimeSpan.FromTicks(step.Time)) };
+        return input with { At = new(TimeSpan.FromTicks(step.Time)), ClockOffset = TimeSpan.FromTicks(step.ClockOffset) };
     }
 
     /// <summary>Reads log entries, of which the first one follows the given index.</summary>

@@ -20,7 +20,7 @@ internal sealed class StepWriter
         (NodeId Node, TimeSpan Time) cluster = default)
     {
         var step = CreateStep(input);
-        (step.Time, step.StateAfter) = (input.At.SinceStart.Ticks, stateAfter);
+        (step.Time, step.ClockOffset, step.StateAfter) = (input.At.SinceStart.Ticks, input.ClockOffset.Ticks, stateAfter);
         (step.ClusterNode, step.ClusterTime) = (cluster.Node.Value, cluster.Time.Ticks);
         if (stateChecksum is { } checksum) step.StateChecksum = checksum;
         var start = JournalRecordFormat.BeginRecord(JournalRecordType.Step, step, buffer);

@@ -14,7 +14,14 @@ internal sealed class LocalNodeView(NodeState bootState, Func<MonotonicTime> now
 
     public NodeState State { get; private set; } = bootState;
 
+    /// <inheritdoc cref="SimulationHooks.GetClockOffset"/>
+    public Func<TimeSpan> GetClockOffset { get; init; } = static () => TimeSpan.Zero;
+
+    /// <summary>The time on the protocol clock.</summary>
     public MonotonicTime Now => now();
+
+    /// <inheritdoc cref="NodeState.ApplicationTime" path="/summary"/>
+    public MonotonicTime ApplicationTime => now() + GetClockOffset();
 
     /// <summary>Completes when the node has stopped; fails with the reason when it has halted.</summary>
     public Task Completion => completion.Task;

@@ -18,6 +18,9 @@ internal interface INodeThreads : IRequestThreads
     /// <summary>The node's clock, and the timer that wakes it at its next deadline.</summary>
     IScheduler Node { get; }
 
+    /// <summary>Runs the timers that the application can observe, such as backoffs: see <see cref="NodeState.ApplicationTime"/>.</summary>
+    IScheduler ApplicationTimers => Timers;
+
     /// <summary>Applies commands, one work item at a time.</summary>
     IScheduler StateMachine { get; }
 

@@ -44,22 +44,23 @@ internal sealed class NodeRuntime : IDisposable
         var stopwatch = NodeClock.Start(Threads.Node);
         var bootTime = boot.State.Now;
         now = () => bootTime + stopwatch.Elapsed;
+        View = new LocalNodeView(boot.State, now) { GetClockOffset = options.Simulation.GetClockOffset };
 
         var getWallClock = options.Simulation.WallClock ?? (() => Threads.Node.Now);
-        var wallClockStart = new TimeSpan(getWallClock().UtcTicks) - now().SinceStart;
-        wallClock = options.Simulation.HasWallClock ? new(getWallClock, now, wallClockStart) : null;
+        var wallClockStart = new TimeSpan(getWallClock().UtcTicks) - View.ApplicationTime.SinceStart;
+        wallClock = options.Simulation.HasWallClock ? new(getWallClock, () => View.ApplicationTime, wallClockStart) : null;
         bootTransition = boot;
 
         membership = new TransportMembership(options.Transport);
         Senders = new SenderFilter(options.Id, options.Transport);
-        View = new LocalNodeView(bootTransition.State, now);
         Clients = new ClientRequests(
             View, queue, Threads, Threads.Internal, new(startId), RequestTimeouts.FindLimit(options.RequestTimeout),
             options.Protocol.HeartbeatInterval, Report);
         Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, operatorInputs);
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
         LeaderWork = new LeaderWorkRunner(
-            new(Observers.Leases, Threads.Timers, now, Threads.CancelLeaderWork, options.Host?.CreateRunLog ?? CreateErrorLog),
+            new(Observers.Leases, Threads.ApplicationTimers, () => View.ApplicationTime, Threads.CancelLeaderWork,
+                options.Host?.CreateRunLog ?? CreateErrorLog),
             Threads.LeaderWork, Threads.Observers, Report, options.Host?.Work ?? WorkTracker.None);
     }
 
@@ -116,7 +117,8 @@ internal sealed class NodeRuntime : IDisposable
 
         Transition Step(NodeState state, Input input)
         {
-            var transition = step(state, input);
+            var offset = View.GetClockOffset();
+            var transition = step(state, offset == input.ClockOffset ? input : input with { ClockOffset = offset });
             contracts.Require(transition.State.Configuration);      // a new member gets them here, before any effect runs
             timing.OnStep(input, transition.State);
             Clients.Queue.OnStep(input, transition.State);

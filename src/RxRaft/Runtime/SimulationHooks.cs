@@ -40,6 +40,9 @@ internal sealed record SimulationHooks
     /// <summary>Reads the wall clock, if a simulation sets it. By default it is that of the node's scheduler.</summary>
     public Func<DateTimeOffset>? WallClock { get; init; }
 
+    /// <summary>Returns the <see cref="Input.ClockOffset"/> of the moment.</summary>
+    public Func<TimeSpan> GetClockOffset { get; init; } = static () => TimeSpan.Zero;
+
     /// <summary>Creates the node's threads. By default <see cref="RaftNodeOptions.Scheduler"/> decides.</summary>
     public Func<RequestQueue, INodeThreads>? Threads { get; init; }
 }

@@ -20,6 +20,8 @@ internal sealed class VirtualThreads(IScheduler scheduler, RequestQueue requests
 
     public IScheduler Timers => Node;
 
+    public IScheduler ApplicationTimers { get; init; } = scheduler;
+
     public IScheduler LeaderWork => Node;
 
     public IScheduler Snapshots => Node;

@@ -39,11 +39,11 @@ public sealed class WorkTests
         AssertBreaks(RuleKind.Liveness, "each job completes", swarm => WithJob(swarm, _ => new TaskCompletionSource().Task));
 
     [Fact]
-    public void Job_runs_once_without_clock_jumps() =>
-        Assert.Equal(1, Swarm.Run(seed: 1, swarm => WithJob(swarm, _ => Task.CompletedTask).HasClockJumps = false).Work.Single().Runs);
+    public void Job_runs_once_if_the_run_does_not_go_to_deadlines() =>
+        Assert.Equal(1, Swarm.Run(seed: 1, swarm => WithJob(swarm, _ => Task.CompletedTask).ReachesDeadlines = false).Work.Single().Runs);
 
     [Fact]
-    public void Clock_jump_spares_the_long_wait_of_work_that_is_awake() => Swarm.Run(seed: 1, swarm => WithJob(swarm, async work =>
+    public void Short_wait_ends_before_a_long_one() => Swarm.Run(seed: 1, swarm => WithJob(swarm, async work =>
     {
         var call = work.DelayAsync(20);
         swarm.Assert("the call is in time", await Task.WhenAny(call, work.DelayAsync(600)) == call);
@@ -74,18 +74,28 @@ public sealed class WorkTests
             .With(MakeLasting(new("outage", _ => { }))));
 
     [Fact]
-    public void Clock_jump_does_not_end_a_timeout() => Swarm.Run(seed: 1, swarm => WithJob(swarm, async work =>
+    public void Long_wait_takes_its_whole_time() => Swarm.Run(seed: 1, swarm => WithJob(swarm, async work =>
     {
-        using var timeout = new CancellationTokenSource(600 * Second, work.Time);
-        await work.DelayAsync(900, timeout.Token).WaitAsync(600 * Second, work.Time);
+        var start = work.Time.GetTimestamp();
+        await work.DelayAsync(900);
+        swarm.Assert("no wait is shortened", work.Time.GetElapsedTime(start) >= 899.9 * Second);
     }));
 
     [Fact]
-    public void Clock_jump_raises_no_alarm() =>
+    public void Nightly_job_of_an_application_that_is_never_idle_runs_too()
+    {
+        var report = Swarm.Run(seed: 1, swarm => With(
+            swarm, _ => Task.CompletedTask, raft => raft.AddJob<Work>("night", Nightly).Services.AddHostedService<Writer>()));
+
+        Assert.InRange(report.Work.Single(work => work.Name == "job:night").Runs, 3, int.MaxValue);
+    }
+
+    [Fact]
+    public void Going_to_a_job_raises_no_alarm() =>
         Assert.Empty(Swarm.Evaluate(seed: 1, swarm => WithJob(swarm, _ => Task.CompletedTask, nodes: 3)).Alarms);
 
     [Fact]
-    public void Clock_jumps_to_the_timer_of_a_state_machine() => Swarm.Run(seed: 1, swarm =>
+    public void Run_reaches_the_timer_of_a_state_machine() => Swarm.Run(seed: 1, swarm =>
     {
         var days = 0;
         swarm.Without(Faults.Default).WithNodes(1, (_, services) => services.AddRaft(_ => { }).AddStateMachine(new Calendar()))
@@ -206,12 +216,22 @@ public sealed class WorkTests
         }
     }
 
+    private sealed class Writer(IServiceProvider services, TimeProvider time) : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            using var timer = new PeriodicTimer(Second, time);
+            while (await timer.WaitForNextTickAsync(stoppingToken))
+                await services.GetPlainClient<int, int, int>().ProposeAsync(1, stoppingToken);
+        }
+    }
+
     private sealed class Calendar : PlainStateMachine<int, int, int>
     {
         public override int InitialState => 0;
 
         public override RaftTimer<int>? GetNextTimer(int days) =>
-            At(new DateTimeOffset(2000, 1, 2, 0, 0, 0, TimeSpan.Zero).AddDays(days), 1);
+            At(new DateTimeOffset(2025, 1, 2, 0, 0, 0, TimeSpan.Zero).AddDays(days), 1);
 
         public override (int State, int Result) Apply(int days, int command, ApplyContext context) => (days + 1, 0);
     }

@@ -202,7 +202,6 @@ public sealed class RestoredClusterTests : IDisposable
     public void Service_begins_in_a_term_of_the_others_time_if_the_clock_of_the_first_node_is_behind(int runningNodes)
     {
         Restore(nodes: 3, S1, minTerm: 1);
-        cluster.AdvanceWallClock(TimeSpan.FromDays(2_030 * 365));
         cluster.SetWallClockOffset(S1, TimeSpan.FromMinutes(-5));
         var date = (ulong)cluster.GetWallClock(S2).ToUnixTimeMilliseconds();
 

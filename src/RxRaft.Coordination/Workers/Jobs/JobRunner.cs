@@ -14,7 +14,7 @@ internal sealed class JobRunner(
     WorkerServices services, IProcessEnvironment process)
 {
     /// <summary>The owner then asks again, in case the cluster's wall clock was wrong and has been set back.</summary>
-    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
     /// <summary>Enough for a fail-over. For this long, an owner that has to go keeps the job, so that its report arrives first.</summary>
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(3);
@@ -95,7 +95,7 @@ internal sealed class JobRunner(
         : services.Observe(WorkerQueries.DueNotices, group)
             .Select(notice => notice.Position)
             .Where(position => position?.Version > known.Version)
-            .TakeUntil(Observable.Timer(MaxWait, services.Scheduler))
+            .TakeUntil(Observable.Timer(MaxWait, services.MonitorScheduler))
             .FirstOrDefaultAsync();
 
     private async Task<JobAnswer?> AttemptAsync(JobContext run, string? lastFailure, WorkContext context, CancellationToken stop)

@@ -18,7 +18,7 @@ internal static class StateChecks
 
     /// <summary>Schedules early checks, because a member may now run a different release, or have a different state.</summary>
     public static NodeState NoteMemberStart(NodeState state) =>
-        state with { StateCheck = state.StateCheck with { LastMemberStart = state.Now } };
+        state with { StateCheck = state.StateCheck with { LastMemberStart = state.ApplicationTime } };
 
     /// <summary>Records that a snapshot from the leader has replaced the node's state.</summary>
     public static Transition OnSnapshotInstalled(NodeState state) => (state with
@@ -28,12 +28,17 @@ internal static class StateChecks
 
     /// <summary>Starts a check if the node is the leader and the interval has passed.</summary>
     /// <remarks>Also in an idle cluster, because a restart from a snapshot can change a state without any command.</remarks>
-    public static Transition StartCheckIfDue(NodeState state)
+    public static Transition StartCheckIfDue(NodeState state) =>
+        GetTimeUntilCheck(state) <= TimeSpan.Zero ? StartCheck(state) : state.ToTransition();
+
+    /// <summary>Returns the time until a leader starts its next check; <see cref="TimeSpan.MaxValue"/> if checks are turned off.</summary>
+    public static TimeSpan GetTimeUntilCheck(NodeState state)
     {
         var interval = state.Options.StateCheckInterval;
+        if (interval <= TimeSpan.Zero) return TimeSpan.MaxValue;
+
         if (!state.StateCheck.Different.IsEmpty) interval = Durations.Min(interval, MaxIntervalAfterDifference);
-        var isDue = interval > TimeSpan.Zero && (state.Now - state.StateCheck.LastCheckTime >= interval || IsDueAfterStart(state));
-        return isDue ? StartCheck(state) : state.ToTransition();
+        return Durations.Min(interval - (state.ApplicationTime - state.StateCheck.LastCheckTime), GetTimeUntilEarlyCheck(state));
     }
 
     /// <summary>Starts a check if the node is the leader, and has applied its last one.</summary>
@@ -50,7 +55,7 @@ internal static class StateChecks
         return Replication.SendPendingEntries(state with
         {
             Log = state.Log.Append(Seq1(entry)),
-            StateCheck = check with { LastCheckTime = state.Now, LastAppended = entry.Position },
+            StateCheck = check with { LastCheckTime = state.ApplicationTime, LastAppended = entry.Position },
         });
     }
 
@@ -59,7 +64,7 @@ internal static class StateChecks
     {
         if (state.StateCheck.IsOutvoted) return state.ToTransition();       // a wrong state must not count towards a majority
 
-        var check = state.StateCheck with { LastCheckTime = state.Now, DigestDuration = computed.Duration };
+        var check = state.StateCheck with { LastCheckTime = state.ApplicationTime, DigestDuration = computed.Duration };
         var compared = OnDigest(state with { StateCheck = check }, state.Self, computed.Digest);
         if (computed.IsAboveLevel) return compared;     // such nodes must not outvote the first one that is rolled back
 
@@ -89,17 +94,18 @@ internal static class StateChecks
         return updated.RaiseAlarm(AlarmKind.StateDiverged, problem).Then(StopIfOutvoted);
     }
 
-    /// <summary>Whether an early check is due. Such checks follow 2 s, 4 s, 8 s and so on after the latest start of a member.</summary>
+    /// <summary>Returns the time until an early check. These follow 2 s, 4 s, 8 s and so on after the latest start of a member.</summary>
     /// <remarks>A member that is still catching up finds the latest check in the log, and gets the other members' digests.</remarks>
-    private static bool IsDueAfterStart(NodeState state)
+    private static TimeSpan GetTimeUntilEarlyCheck(NodeState state)
     {
         var check = state.StateCheck;
-        if (check.LastMemberStart.Case is not MonotonicTime start || state.Configuration.MemberSet.Count == 1) return false;
+        if (check.LastMemberStart.Case is not MonotonicTime start || state.Configuration.MemberSet.Count == 1) return TimeSpan.MaxValue;
 
         var isComputing = check.LastAppended.Term == state.CurrentTerm
             && !check.Digests.Find(state.Self).Exists(own => own.LastApplied.Index >= check.LastAppended.Index);
         var pause = Durations.Max(check.LastCheckTime - start, PauseFactor * check.DigestDuration);
-        return !isComputing && state.Now - start >= MinIntervalAfterStart && state.Now - check.LastCheckTime >= pause;
+        var due = MonotonicTime.Max(start + MinIntervalAfterStart, check.LastCheckTime + pause);
+        return isComputing ? TimeSpan.MaxValue : due - state.ApplicationTime;
     }
 
     private static bool Differs(StateDigest own, StateDigest other) => own.StateMachines.Exists(machine =>

@@ -72,7 +72,7 @@ internal static class WallClocks
         : state.Clock;
 
     /// <summary>Returns the cluster's clock as the Unix time in milliseconds; 0 without a clock, or before 1970.</summary>
-    public static ulong GetUnixTime(NodeState state) => (ulong)Math.Max(0, state.Clock.GetWallClock(state.Now) - UnixEpoch);
+    public static ulong GetUnixTime(NodeState state) => (ulong)Math.Max(0, state.Clock.GetWallClock(state.ApplicationTime) - UnixEpoch);
 
     /// <summary>Like <see cref="GetUnixTime"/>, but without an agreement it takes the latest clock instead of the earliest.</summary>
     public static ulong GetLatestUnixTime(NodeState state)
@@ -80,7 +80,7 @@ internal static class WallClocks
         if (state.Clock.IsAgreed) return GetUnixTime(state);
 
         var start = state.Clock.Peers.Fold(GetOwnClock(state).Earliest, (latest, peer) => Durations.Max(latest, peer.Earliest));
-        return (ulong)Math.Max(0, ReplicatedClock.ToWallClock(start, state.Now) - UnixEpoch);
+        return (ulong)Math.Max(0, ReplicatedClock.ToWallClock(start, state.ApplicationTime) - UnixEpoch);
     }
 
     /// <summary>Whether the node knows the clocks of a quorum, which need not agree.</summary>
@@ -99,7 +99,7 @@ internal static class WallClocks
         if (!IsOfSameCluster(state, request) || state.Clock.WallClockStart.Case is not TimeSpan start) return state.ToTransition();
 
         // An outvoted clock is still reported: if most clocks are set at once, they must find their new majority.
-        var wallClock = ReplicatedClock.ToWallClock(start, state.Now);
+        var wallClock = ReplicatedClock.ToWallClock(start, state.ApplicationTime);
         return state.Send(from, new RaftMessage.ReadClockReply(state.CurrentTerm, request.SentAt, wallClock)
         {
             IsOutvoted = GetAgreedClock(state).Exists(agreed => !Agree(GetOwnClock(state), agreed)),
@@ -109,12 +109,13 @@ internal static class WallClocks
     /// <summary>Records a reading, unless it took so long that almost any clock would agree with it.</summary>
     public static Transition OnReadClockReply(NodeState state, NodeId from, RaftMessage.ReadClockReply reply)
     {
-        var isTimely = reply.SentAt <= state.Now && state.Now - reply.SentAt <= state.Options.MaxElectionTimeout;
+        var now = state.ApplicationTime;
+        var isTimely = reply.SentAt <= now && now - reply.SentAt <= state.Options.MaxElectionTimeout;
         if (!isTimely || !IsOfSameCluster(state, reply) || state.Clock.WallClockStart.IsNone)
             return state.WithReason(new Reason.MessageIgnored(from, reply, IgnoreCause.UnexpectedReply));
 
         var wallClock = TimeSpan.FromMilliseconds(reply.WallClock);
-        var reading = new PeerClock(state.Now, wallClock - state.Now.SinceStart, wallClock - reply.SentAt.SinceStart)
+        var reading = new PeerClock(state.Now, wallClock - now.SinceStart, wallClock - reply.SentAt.SinceStart)
         {
             IsOutvoted = reply.IsOutvoted,
         };
@@ -133,7 +134,7 @@ internal static class WallClocks
     {
         var waiting = state with { Clock = state.Clock with { NextComparison = state.Now + untilNextComparison } };
         return state.Configuration.MemberSet.Contains(state.Self)
-            ? waiting.SendToAll(voters, new RaftMessage.ReadClock(state.CurrentTerm, state.Now))
+            ? waiting.SendToAll(voters, new RaftMessage.ReadClock(state.CurrentTerm, state.ApplicationTime))
             : waiting.ToTransition();
     }
 

@@ -9,19 +9,22 @@ namespace RxRaft.Protocol;
 internal static class ReplicatedClock
 {
     /// <summary>Adds the time and the wall clock to the first command among a leader's new entries.</summary>
-    public static Payload.Command AddTime(NodeState state, Payload.Command command) =>
-        state.Now == state.LastCommandTime && EndsWithCommand(state.Log)
+    public static Payload.Command AddTime(NodeState state, Payload.Command command)
+    {
+        var now = state.ApplicationTime;
+        return now == state.LastCommandTime && EndsWithCommand(state.Log)
             ? command
-            : command with { TimeSincePrevious = state.Now - state.LastCommandTime, WallClock = state.Clock.GetWallClock(state.Now) };
+            : command with { TimeSincePrevious = now - state.LastCommandTime, WallClock = state.Clock.GetWallClock(now) };
+    }
 
-    /// <summary>Returns the cluster's wall clock at a time of the node, in milliseconds since the year 1; 0 if there is none.</summary>
+    /// <summary>Returns the cluster's wall clock at an application time, in milliseconds since the year 1; 0 if there is none.</summary>
     public static long GetWallClock(this ClockState clock, MonotonicTime now)
     {
         var start = clock.ClusterClockStart.IsSome ? clock.ClusterClockStart : clock.WallClockStart;
         return start.IsSome ? ToWallClock((TimeSpan)start, now) : 0;
     }
 
-    /// <summary>Returns what a wall clock with this start shows at a time of the node, in whole milliseconds since the year 1.</summary>
+    /// <summary>Returns what a wall clock with this start shows at an application time, in whole milliseconds since the year 1.</summary>
     public static long ToWallClock(TimeSpan start, MonotonicTime now) =>
         Math.Clamp((start + now.SinceStart).Ticks / TimeSpan.TicksPerMillisecond, 0, Payload.Command.MaxWallClock);
 
@@ -29,7 +32,7 @@ internal static class ReplicatedClock
     public static MonotonicTime GetTimeAfter(NodeState state, LogEntries entries)
     {
         for (var i = 0; i < entries.RunCount; i++)
-            if (entries.GetRun(i).First.Payload is Payload.Command or Payload.ClockTick) return state.Now;
+            if (entries.GetRun(i).First.Payload is Payload.Command or Payload.ClockTick) return state.ApplicationTime;
         return state.LastCommandTime;
     }
 

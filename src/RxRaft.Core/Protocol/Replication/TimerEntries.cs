@@ -23,10 +23,10 @@ internal static class TimerEntries
 
         var entries = due.Commands.IsEmpty ? CreateTick(state) : Proposals.CreateEntries(state, due.Commands);
         var log = state.Log.Append(entries);
-        return Replication.SendPendingEntries(
-            state with { Log = log, LastCommandTime = state.Now, Clock = state.Clock with { LastTimerEntry = log.Last } });
+        var clock = state.Clock with { LastTimerEntry = log.Last };
+        return Replication.SendPendingEntries(state with { Log = log, LastCommandTime = state.ApplicationTime, Clock = clock });
     }
 
-    private static LogEntries CreateTick(NodeState state) =>
-        Seq1(new LogEntry(new(state.CurrentTerm, state.Log.LastIndex.Next), new Payload.ClockTick(state.Now - state.LastCommandTime)));
+    private static LogEntries CreateTick(NodeState state) => Seq1(new LogEntry(
+        new(state.CurrentTerm, state.Log.LastIndex.Next), new Payload.ClockTick(state.ApplicationTime - state.LastCommandTime)));
 }

@@ -227,7 +227,7 @@ internal static class SnapshotInstallation
         {
             Log = log,
             CommitIndex = snapshot.LastIncluded.Index,
-            LastCommandTime = state.Now,
+            LastCommandTime = state.ApplicationTime,
             AppliedSize = appliedSize,
             DurableIndex = LogIndex.Min(log.LastIndex, LogIndex.Max(state.DurableIndex, snapshot.LastIncluded.Index)),
             Compaction = state.Compaction with { SizeAtSnapshot = appliedSize, Incoming = None, Retry = None, StartTime = state.Now },

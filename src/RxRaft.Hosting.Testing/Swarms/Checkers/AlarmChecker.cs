@@ -21,13 +21,13 @@ internal sealed class AlarmChecker(Site site)
 
     public void Tick()
     {
-        if (site.Cluster.Now < nextSample) return;
+        if (site.Cluster.ProtocolTime < nextSample) return;
 
-        nextSample = site.Cluster.Now + SampleInterval;
+        nextSample = site.Cluster.ProtocolTime + SampleInterval;
         foreach (var node in site.Members.Where(node => node is { RunningNode: not null, IsEnabled: true, IsPaused: false }))
         {
             var state = site.Cluster.GetState(node.Node);
-            if (!state.IsVoter) outsideAt[node] = site.Cluster.Now;
+            if (!state.IsVoter) outsideAt[node] = site.Cluster.ProtocolTime;
             foreach (var kind in Kinds)
             {
                 var isRaised = state.HasAlarm(kind);
@@ -58,7 +58,7 @@ internal sealed class AlarmChecker(Site site)
             && state.StateMachine.Stall.ForAll(work => !work.IsExpected) && !state.HasAlarm(AlarmKind.ApplyStopped)
             && !WaitsForDisk(node),
         nameof(AlarmKind.MemberUnreachable) => node.Uptime > UnreachableTime && !WasPaused(node)
-            && site.Cluster.Now - outsideAt.GetValueOrDefault(node) > UnreachableTime
+            && site.Cluster.ProtocolTime - outsideAt.GetValueOrDefault(node) > UnreachableTime
             && site.Members.Exists(other => other.Downtime > UnreachableTime && state.Configuration.IsVoter(other.Node)),
 
         // The alarm ends when a majority has joined, but the pause ends only with a further write.
@@ -71,7 +71,8 @@ internal sealed class AlarmChecker(Site site)
         nameof(AlarmKind.LowDiskSpace) => IsDue(kind, node, state),
         nameof(AlarmKind.SnapshotDamaged) => node.Storage.IsSnapshotDamaged,
         nameof(AlarmKind.LogDamaged) => node.Storage.IsLogDamaged,
-        nameof(AlarmKind.WritesStalled) => site.Incidents.Exists(incident => incident.IsActive || incident.OverAt > site.Cluster.Now),
+        nameof(AlarmKind.WritesStalled) =>
+            site.Incidents.Exists(incident => incident.IsActive || incident.OverAt > site.Cluster.ProtocolTime),
         nameof(AlarmKind.StateMachineStalled) => node.Has(Faults.StalledApply) || site.Has(Faults.Burst),
         nameof(AlarmKind.WallClockDisagrees) =>
             !node.IsHealthy || 2 * site.Members.Count(member => member.IsHealthy) <= site.Members.Count,

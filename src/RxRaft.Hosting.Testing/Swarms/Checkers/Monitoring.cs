@@ -18,9 +18,9 @@ internal sealed class Monitoring(Site site)
     /// <summary>Starts the checks if they are due, and returns the current alarms and the recent checks that were not healthy.</summary>
     public List<Report> Poll()
     {
-        if (site.Cluster.Now >= nextProbe)
+        if (site.Cluster.ProtocolTime >= nextProbe)
         {
-            nextProbe = site.Cluster.Now + ProbeInterval;
+            nextProbe = site.Cluster.ProtocolTime + ProbeInterval;
             foreach (var process in site.Processes.Where(process => process is { IsServing: true, IsPaused: false })) Probe(process);
         }
         return [.. site.Deployed.Where(process => !process.IsPaused).SelectMany(GetReports)];
@@ -33,11 +33,11 @@ internal sealed class Monitoring(Site site)
     private void Probe(SwarmProcess process) => _ = process.CallAsync(async services =>
     {
         var report = await services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
-        answers[process] = (site.Cluster.Now, report);
+        answers[process] = (site.Cluster.ProtocolTime, report);
     });
 
     private HealthReport? FindAnswer(SwarmProcess process) =>
-        answers.TryGetValue(process, out var answer) && site.Cluster.Now - answer.At <= MaxAge ? answer.Report : null;
+        answers.TryGetValue(process, out var answer) && site.Cluster.ProtocolTime - answer.At <= MaxAge ? answer.Report : null;
 
     private IEnumerable<Report> GetReports(SwarmProcess process)
     {

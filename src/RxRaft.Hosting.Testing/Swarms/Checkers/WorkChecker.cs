@@ -39,17 +39,17 @@ internal sealed class WorkChecker
     public void RequireWork()
     {
         var work = run.Site.Work;
-        run.ClockJumps.IsRunEnding = true;
-        if (!WaitUntil(() => !work.NeverRun.Any(), QuietTime + work.NeverRun.Count() * ClockJumps.Interval))
+        run.Deadlines.IsRunEnding = true;
+        if (!WaitUntil(() => !work.NeverRun.Any(), QuietTime + work.NeverRun.Count() * Deadlines.MaxTimePerGoal))
             Fail("registered work runs", work.NeverRun, "never ran. For a job or a singleton service, all nodes must call AddWorkers");
         if (!WaitUntil(() => !work.NeverCompleted.Any(), MaxJobTime))
             Fail("each job completes", work.NeverCompleted, "did not complete in an hour. If nothing hangs, let the fakes be quicker");
 
-        // The jump for one job may have made another one overdue. If that alarm stays, the monitoring checker fails the run.
+        // Setting the clocks for one job may have made another one overdue. If that alarm stays, the monitoring checker fails the run.
         WaitUntil(() => run.Now >= quietAt && !run.Site.Members.Exists(HasJobAlarm), MaxJobTime);
     }
 
-    /// <summary>Waits for the end of the alarms for jobs. That may take the next occurrence, and so a jump of the clock.</summary>
+    /// <summary>Waits for the end of the alarms for jobs. That may take until the next occurrence.</summary>
     public void WaitForJobs() => WaitUntil(() => !run.Site.Members.Exists(HasJobAlarm), MaxJobTime);
 
     private static bool HasJobAlarm(SwarmProcess node) => node.Has(WorkerAlarms.JobOverdue) || node.Has(WorkerAlarms.JobFailing);

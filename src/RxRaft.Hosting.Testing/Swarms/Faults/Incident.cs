@@ -9,7 +9,7 @@ public sealed class Incident
     internal Incident(IFaultRun run, PlannedFault plan, SwarmProcess? target, SeededRandom random)
     {
         (this.run, Plan, Target, Random) = (run, plan, target, random);
-        StartedAt = Cluster.Now;
+        StartedAt = Cluster.ProtocolTime;
         Duration = plan.Duration;
     }
 
@@ -95,7 +95,7 @@ public sealed class Incident
     {
         if (!IsActive) return;
 
-        EndedAt = Cluster.Now;
+        EndedAt = Cluster.ProtocolTime;
         Fleet.Trace.Add($"end of {this}");
         repair?.Invoke();
     }

@@ -160,9 +160,9 @@ internal static class MachineFaults
         Cut(incident, receivers.ConvertAll(receiver => (sender, receiver)));
         Maintain(incident, () =>
         {
-            if (cluster.Now < nextReport) return;
+            if (cluster.ProtocolTime < nextReport) return;
 
-            nextReport = cluster.Now + BusyReportInterval;
+            nextReport = cluster.ProtocolTime + BusyReportInterval;
             foreach (var receiver in reported) cluster.Network.ReportBusyLink(sender, receiver);
         });
     }
@@ -210,7 +210,7 @@ internal static class MachineFaults
     {
         var nodes = incident.Fleet.Members.OrderBy(_ => incident.Random.NextUInt64()).ToList();
         var gap = TimeSpan.FromSeconds(incident.Random.NextBetween(0, 1.5));
-        var affected = nodes.Where((_, position) => incident.Cluster.Now >= incident.StartedAt + position * gap);
+        var affected = nodes.Where((_, position) => incident.Cluster.ProtocolTime >= incident.StartedAt + position * gap);
         incident.Detail = $"{string.Join(", ", nodes)}, {RunTrace.Format(gap)} apart";
         Maintain(incident, () => affected.ToList().ForEach(apply));
         incident.OnEnd(() => affected.ToList().ForEach(repair));

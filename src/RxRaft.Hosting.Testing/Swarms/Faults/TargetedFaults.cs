@@ -36,7 +36,7 @@ internal sealed class TargetedFaults(SwarmRun run)
     public void Play(IEnumerable<PlannedFault> plan)
     {
         Start(plan);
-        var firstWorkBy = run.Now + (run.Site.Swarm.HasClockJumps ? FailoverTime : TimeSpan.FromMinutes(1));
+        var firstWorkBy = run.Now + (run.Site.Swarm.ReachesDeadlines ? FailoverTime : TimeSpan.FromMinutes(1));
         run.WaitUntil(() => IsReady && (waiting.Count == 0 || (run.Now > firstWorkBy && !Work.Activities.Any(IsLive))), MaxPlayTime);
         Stop();
     }
@@ -57,18 +57,18 @@ internal sealed class TargetedFaults(SwarmRun run)
 
     public void Tick()
     {
-        if (!run.Site.Swarm.HasClockJumps && run.Now >= nextJobPoll) ExpectJobs();
+        if (!run.Site.Swarm.ReachesDeadlines && run.Now >= nextJobPoll) ExpectJobs();
         if (countdown?.IsObsolete() == true) countdown = null;
         if (countdown is null && IsReady && waiting.TryPeek(out var next)) Aim(next);
     }
 
     private bool IsLive(WorkActivity activity) => run.Now < activity.BusyUntil + IdleTime;
 
-    /// <summary>A job has no timer between its runs. If no jump brings its next run soon, it would count as done.</summary>
+    /// <summary>A job has no timer between its runs. If the swarm does not go to its next run, it would count as done.</summary>
     private void ExpectJobs()
     {
         nextJobPoll = run.Now + JobPollInterval;
-        foreach (var (job, distance) in run.ClockJumps.FindWaitingJobs().Where(job => job.Distance <= ServiceScheduler.MaxShortWait))
+        foreach (var (job, distance, _) in run.Deadlines.FindWaitingJobs().Where(job => job.Distance <= Deadlines.MinDistance))
             Work.Find(job)?.ExpectWait(run.Now + distance);
     }
 

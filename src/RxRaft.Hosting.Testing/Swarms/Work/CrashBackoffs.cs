@@ -47,8 +47,8 @@ internal sealed class CrashBackoffs(Site site)
     public void Tick()
     {
         var hasLeader = site.Leader is { IsPaused: false } && !site.HasSharedFault;
-        if (hasLeader) clock += site.Cluster.Now - lastTick;
-        lastTick = site.Cluster.Now;
+        if (hasLeader) clock += site.Cluster.ProtocolTime - lastTick;
+        lastTick = site.Cluster.ProtocolTime;
         foreach (var streak in owners.Values)
         {
             foreach (var owner in streak.Where(owner => !hasLeader || !IsReachable(owner))) owner.ReachableSince = clock;
@@ -57,7 +57,7 @@ internal sealed class CrashBackoffs(Site site)
             var latest = streak[^1];
             var hasLongRun = clock - latest.ReachableSince > MaxSpacing;
             streak.RemoveAll(owner => owner != latest && (hasLongRun || HasSurvived(owner)));
-            if (MayWait(streak)) lastWait = site.Cluster.Now;
+            if (MayWait(streak)) lastWait = site.Cluster.ProtocolTime;
         }
     }
 

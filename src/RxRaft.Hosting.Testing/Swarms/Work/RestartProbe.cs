@@ -24,12 +24,12 @@ internal sealed class RestartProbe(Site site)
         if (!probed.Contains(service) && begun.Add((process, service))) await ProbeAsync(process, service, run, stop);
 
         secondFailures.Remove((process, service), out var earlier);
-        var start = site.Cluster.Now;
+        var start = site.Cluster.ProtocolTime;
         try
         {
             await run(_ => { }, stop);
         }
-        catch (InvalidOperationException failure) when (failure.Message == earlier && site.Cluster.Now - start <= RunTime)
+        catch (InvalidOperationException failure) when (failure.Message == earlier && site.Cluster.ProtocolTime - start <= RunTime)
         {
             Fail(service, $"fails from its second start on, with {RunTrace.Format(failure)}: {Advice}");
             throw;
@@ -38,7 +38,7 @@ internal sealed class RestartProbe(Site site)
 
     public void OnTimerStarted(TrackedWork work)
     {
-        if (stopped.TryGetValue(work, out var instance) && site.Cluster.Now > instance.At + FlushTime)
+        if (stopped.TryGetValue(work, out var instance) && site.Cluster.ProtocolTime > instance.At + FlushTime)
             Fail(instance.Service, $"still works in {work.Process.Name} after it was stopped and disposed: end all that it has started");
     }
 
@@ -49,7 +49,7 @@ internal sealed class RestartProbe(Site site)
         {
             var second = await RunBrieflyAsync(process, run, stop);
             probed.Add(service);
-            if (second.Work is not null) stopped[second.Work] = (service, site.Cluster.Now);
+            if (second.Work is not null) stopped[second.Work] = (service, site.Cluster.ProtocolTime);
             if (first.WasRunning && second.HasReturnedAtOnce) Fail(service, $"returns at once from its second start: {Advice}");
         }
         catch (InvalidOperationException failure)       // as for an object that is disposed, closed or already started

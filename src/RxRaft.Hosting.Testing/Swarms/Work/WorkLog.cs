@@ -28,7 +28,7 @@ internal sealed class WorkLog(Site site) : IWorkObserver
 
     private IEnumerable<string> Registered => site.Processes.SelectMany(process => process.Application?.Work.Expected ?? []).Distinct();
 
-    private TimeSpan Now => site.Cluster.Now;
+    private TimeSpan Now => site.Cluster.ProtocolTime;
 
     public WorkActivity? Find(string name) => activities.GetValueOrDefault(name);
 
@@ -54,6 +54,8 @@ internal sealed class WorkLog(Site site) : IWorkObserver
     public void OnTimerStarted(TrackedWork work, TimeSpan delay)
     {
         restarts.OnTimerStarted(work);
+        if (delay > Deadlines.MinDistance) return;      // no fault should wait that long for its target
+
         foreach (var waiting in FindWaiting(work)) activities[waiting.Id!.Name].ExpectWait(Now + delay);
     }
 

@@ -75,7 +75,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
 
         // Nodes that have found a wrong state stop applying. Their alarm then names the cause of the missing progress.
         if (failure.Exists(found => found.Property == SimulationFailure.Liveness)) failure = alarmCheck.Failure | failure;
-        return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(),
+        return new(seed, plan.ToString(), cluster.Cluster.ProtocolTime, getReasons(),
             failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure | feedCheck.Failure
             | preferenceCheck.Failure);
     }
@@ -180,6 +180,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
             if (plan.SerializerLossProbability == 0 && faultInjector.Upgrade is { } upgrade)        // otherwise dry runs may have failed
                 cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level");
             cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, snapshotLimit, "repair of the damaged snapshot");
+            new DistantTimers<TState>(cluster.Cluster, workload, plan, new SeededRandom(cluster.Cluster.Seed ^ 0x71AE).Fork()).Reach();
             FinalChecks.RequireRecovery(plan.RecoveryTimeout, cluster, workload);
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
             if (plan.PreferredLeaderDelay is { } delay) preferenceCheck.RequireStableLeader(delay, plan.RecoveryTimeout);

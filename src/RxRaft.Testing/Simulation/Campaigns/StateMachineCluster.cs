@@ -85,7 +85,7 @@ internal class StateMachineCluster<TState> : IDisposable
     public Task Delay(TimeSpan delay)
     {
         var completion = new TaskCompletionSource();
-        Cluster.Schedule(delay, () => completion.TrySetResult());
+        Cluster.ProtocolClock.Schedule(delay, () => completion.TrySetResult());
         return completion.Task;
     }
 

@@ -49,6 +49,9 @@ internal sealed class SimulatedSocket : ISocket
 
     public bool HasUnreadBytes => arrived.Count > 0;
 
+    /// <summary>Whether bytes that it has sent are on their way, and will arrive.</summary>
+    public bool IsSending => underWay.Count > 0 && !IsCut;
+
     public bool IsClosed { get; private set; }
 
     /// <summary>Whether all that this end sends is lost, as behind a firewall that has forgotten the connection.</summary>

@@ -51,7 +51,7 @@ internal sealed class HistoryPlanner<TState>
         Index = new(10),
         Term = new(2),
         ElapsedTime = TimeSpan.FromSeconds(7),
-        WallClock = new(2020, 1, 6, 9, 30, 0, TimeSpan.Zero),
+        WallClock = VirtualTime.FirstDay + TimeSpan.FromSeconds(7),
     };
 
     /// <summary>Makes several plans, and returns the one with the most different cases.</summary>

@@ -38,7 +38,7 @@ public static class UpgradeTest
     /// </para>
     /// <para>
     /// Runs on the calling thread, without a cluster or the handler of an outbox. A recording skips the commands that its level would
-    /// reject, and is selected from many more commands so that it has rare cases. Its wall clock begins in 2020, and both clocks skip
+    /// reject, and is selected from many more commands so that it has rare cases. Its wall clock begins in 2025, and both clocks skip
     /// to coming timers, by up to 50 years or 1,000 timers.
     /// </para>
     /// </remarks>

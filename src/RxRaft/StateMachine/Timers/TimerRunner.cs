@@ -51,6 +51,9 @@ internal sealed class TimerRunner<TState>(
             return new CompositeDisposable(work.Subscribe(items), wait);
         }).Synchronize();
 
+    /// <summary>Causes a check at once, because the application clock may have run ahead of the clock of the waits.</summary>
+    public void Wake() => wake();
+
     /// <summary>Takes a work item that <see cref="AddWakeUps"/> has added.</summary>
     public void OnWakeUp() => nextWake = MonotonicTime.Never;
 
@@ -120,16 +123,19 @@ internal sealed class TimerRunner<TState>(
         var overdue = dueTimers.IsNextUnknown ? TimeSpan.MaxValue : TimeSpan.Zero;
         if (!next.IsEmpty)
         {
+            var applicationTime = now + view.GetClockOffset();
+            var sinceCommand = applicationTime - node.LastCommandTime;
+
             // Entries that are not applied yet add to the elapsed time, so a command that is appended now gets at least this one.
-            var elapsedTime = applied.ElapsedTime + (now - node.LastCommandTime);
+            var elapsedTime = applied.ElapsedTime + sinceCommand;
             var context = new ApplyContext(applied.FeatureLevel, elapsedTime, node.Log.LastIndex.Next)
             {
                 Term = node.CurrentTerm,
-                WallClock = new(node.Clock.GetWallClock(now) * TimeSpan.TicksPerMillisecond, TimeSpan.Zero),
+                WallClock = new(node.Clock.GetWallClock(applicationTime) * TimeSpan.TicksPerMillisecond, TimeSpan.Zero),
             };
             overdue = TimerLateness.GetOverdueTime(next, context);
             lookahead = dueTimers.FindDue(next, applied.State, context, allowsWallClock, now);
-            var tickTime = GetTickTime(next, context, node, hasTimeOfTerm: applied.ClockTerm == node.CurrentTerm);
+            var tickTime = GetTickTime(next, context, now + -sinceCommand, hasTimeOfTerm: applied.ClockTerm == node.CurrentTerm);
             if (lookahead is not null) WakeBy(now + PollInterval);
             else if (tickTime <= now) Submit(node, new(node.CurrentTerm, applied.LastApplied, Commands: []), now);
             else WakeBy(MonotonicTime.Min(tickTime, GetDueTime(next, context, allowsWallClock, now)));
@@ -150,14 +156,14 @@ internal sealed class TimerRunner<TState>(
     }
 
     /// <summary>Returns when the leader must record the time. The first tick of a term is immediate: the term may be short.</summary>
-    private static MonotonicTime GetTickTime(RaftTimer<TState> next, ApplyContext context, NodeState node, bool hasTimeOfTerm)
+    private static MonotonicTime GetTickTime(RaftTimer<TState> next, ApplyContext context, MonotonicTime lastCommand, bool hasTimeOfTerm)
     {
         if (next.AtElapsedTime is not var (due, _) || due <= context.ElapsedTime)
             return MonotonicTime.Never;
         if (!hasTimeOfTerm) return MonotonicTime.Zero;
 
         var interval = (due - context.ElapsedTime).Ticks / TicksPerRemainingTime;
-        return node.LastCommandTime + new TimeSpan(Math.Clamp(interval, MinTickInterval.Ticks, MaxTickInterval.Ticks));
+        return lastCommand + new TimeSpan(Math.Clamp(interval, MinTickInterval.Ticks, MaxTickInterval.Ticks));
     }
 
     /// <summary>Returns when the next timer must be checked. One that is due is in backoff, or waits for the other clocks.</summary>

@@ -2,8 +2,8 @@ namespace RxRaft;
 
 /// <summary>Notices when the wall clock is set. In between, a node derives it from its monotonic clock. Not thread-safe.</summary>
 /// <param name="getWallClock">Reads the wall clock.</param>
-/// <param name="getNow">Reads the node's monotonic clock.</param>
-/// <param name="start">The wall clock at the node's start.</param>
+/// <param name="getNow">Reads the node's application clock.</param>
+/// <param name="start">The wall clock when the application clock was zero.</param>
 internal sealed class WallClockWatch(Func<DateTimeOffset> getWallClock, Func<MonotonicTime> getNow, TimeSpan start)
 {
     /// <summary>NTP corrects smaller errors by changing the speed of both clocks.</summary>

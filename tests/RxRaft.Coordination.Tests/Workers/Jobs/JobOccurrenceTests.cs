@@ -63,7 +63,8 @@ public sealed class JobOccurrenceTests : JobScenario
         Configure = job => job.StartingDeadline = TimeSpan.FromHours(3);
         AddReplicas("a");
         var night = Status.Occurrence!.Value;
-        Skip(hours: 12, seconds: 15);
+        Cluster.WallClockOffset = TimeSpan.FromHours(12);
+        Fleet.Advance(15);
         Assert.Contains("StartingDeadline", FailureAlarm);
 
         if (remedy == "run") Fleet.Operate(operations => operations.RunJobAsync("report", "ada"));
@@ -147,7 +148,7 @@ public sealed class JobOccurrenceTests : JobScenario
     public void Job_continues_after_a_wrong_wall_clock_was_corrected()
     {
         AddReplicas("a");
-        foreach (var days in new[] { 366, 0 })
+        foreach (var days in new[] { 365, 0 })
         {
             foreach (var node in Cluster.Nodes) Cluster.SetWallClockOffset(node, TimeSpan.FromDays(days));
             Fleet.Advance(20);

@@ -28,7 +28,7 @@ public abstract class JobScenario : IDisposable
     protected string Runs =>
         string.Join(", ", Starts.Select(one => $"{one.Run.Occurrence.Day}.{one.Run.Occurrence.Hour}#{one.Run.Attempt}"));
 
-    protected DateTimeOffset Now => Cluster.Invoke(Fleet.Leader, services => services.GetRequiredService<TimeProvider>().GetUtcNow());
+    protected DateTimeOffset Now => Cluster.WallClock;
 
     protected SimulatedClient Owner => Clients[Starts[^1].Process];
 
@@ -63,13 +63,14 @@ public abstract class JobScenario : IDisposable
 
     protected void SkipTo(DateTimeOffset date)
     {
-        Cluster.AdvanceWallClock(Durations.Max(date - Now, TimeSpan.Zero));
+        Cluster.RunFor(Durations.Max(date - Now, TimeSpan.Zero));
         Fleet.Advance(7);
     }
 
+    /// <summary>Runs until some hours and seconds after the beginning of the current hour.</summary>
     protected void Skip(int hours, int seconds)
     {
-        Cluster.AdvanceWallClock(TimeSpan.FromHours(hours));
+        Cluster.RunFor(Durations.Max(TimeSpan.FromHours(Now.Hour + hours) - Now.TimeOfDay, TimeSpan.Zero));
         Fleet.Advance(seconds);
     }
 

@@ -117,7 +117,7 @@ public sealed class UpgradeTestFileTests : RecordingTestBase
         Release(Define(new Shelf([], []), new Store("tea", 1.10m)));
 
         Assert.Matches(
-            """^ +{"index":11,"term":2,"elapsed":"[\d:.]+","time":"2020-[^"]+Z","command":{"store":{"Name":"tea","Price":1.10}},"result":"""
+            """^ +{"index":11,"term":2,"elapsed":"[\d:.]+","time":"2025-[^"]+Z","command":{"store":{"Name":"tea","Price":1.10}},"result":"""
                 + """{"store":1},"changes":{"state.Labels\[0]":{"Text":"tea"},"state.Boxes.tea":{.*}},"digest":"\w{16}"},$""",
             File.ReadLines(GetPath(1)).First(line => line.Contains("\"index\"", StringComparison.Ordinal)));
     }

@@ -83,6 +83,6 @@ public sealed class UpgradeTestTimerTests : RecordingTestBase
         public override int MaxFeatureLevel => 2;
 
         public override RaftTimer<Auction>? GetNextTimer(Auction auction) =>
-            auction.IsClosed ? null : At(new DateTimeOffset(2020, 6, 1, 0, 0, 0, TimeSpan.Zero), new Close());
+            auction.IsClosed ? null : At(new DateTimeOffset(2025, 6, 1, 0, 0, 0, TimeSpan.Zero), new Close());
     }
 }
