@@ -34,6 +34,15 @@ public sealed class DistantDeadlineTests
     }
 
     [Fact]
+    public void Workload_finds_that_an_expiry_throws()
+    {
+        var failure = Assert.Throws<SwarmFailedException>(() =>
+            Swarm.Run([1, 2, 3], swarm => swarm.WithWorkload(CreateWorkload(new(UsesWallClock: true, HasMistake: false, Throws: true)))));
+
+        Assert.Contains("the expiry is broken", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Workload_of_the_correct_state_machine_passes() => Swarm.Run(
         Enumerable.Range(1, Math.Min(CampaignSeeds.Count, 60)).Select(seed => (ulong)seed),
         swarm => swarm.WithWorkload(CreateWorkload(new(UsesWallClock: swarm.Seed % 2 == 0, HasMistake: false))));
@@ -55,7 +64,7 @@ public sealed class DistantDeadlineTests
             .Sometimes("a trial expires", () => seen.Expired > 0);
     }
 
-    private sealed record Rules(bool UsesWallClock, bool HasMistake, bool DrawsId = false);
+    private sealed record Rules(bool UsesWallClock, bool HasMistake, bool DrawsId = false, bool Throws = false);
 
     /// <param name="Open">The end of each trial, in ticks of the clock that the rules choose.</param>
     private sealed record Trials(
@@ -77,6 +86,7 @@ public sealed class DistantDeadlineTests
         public (Trials, bool) Apply(Trials trials, ApplyContext context)
         {
             if (trials.Open.IsEmpty || trials.Open.Min.Id != Id) return (trials, false);
+            if (trials.Rules.Throws) throw new InvalidOperationException("the expiry is broken");
 
             var (trial, rules) = (trials.Open.Min, trials.Rules);
             var rest = trials with { Open = trials.Open.Remove(trial), Receipt = rules.DrawsId ? Guid.NewGuid() : Guid.Empty };

@@ -159,6 +159,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
         WorkloadClients<TState> workload, AppliedCommandCheck<TState> commandCheck,
         FeedCheck<TState> feedCheck, PreferenceCheck preferenceCheck, Action stopSerializerFaults)
     {
+        using var failedCommands = new FailedCommandCheck(cluster.Cluster);
         try
         {
             cluster.Cluster.Start();
@@ -185,7 +186,8 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
             if (plan.PreferredLeaderDelay is { } delay) preferenceCheck.RequireStableLeader(delay, plan.RecoveryTimeout);
             if (plan.Kinds.Has(Faults.SlowDisk)) new SlowDiskCheck(cluster.Cluster).RequireProgress();
-            return commandCheck.FindDisorder() || FinalChecks.CheckClientHistory(workload) || commandCheck.FindFalseOutcome();
+            return commandCheck.FindDisorder() || FinalChecks.CheckClientHistory(workload) || commandCheck.FindFalseOutcome()
+                || failedCommands.Failure;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
