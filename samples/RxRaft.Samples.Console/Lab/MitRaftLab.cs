@@ -52,8 +52,12 @@ internal sealed class MitRaftLab
         string testName, int nodeCount, ulong seed, NetworkFaults networkFaults, IScheduler scheduler, TimeSpan minDuration,
         Action<MitRaftLab> check)
     {
-        var options = SimulatedClusterOptions.Create(nodeCount, seed)
-            with { Protocol = Settings, Network = networkFaults, SkipIdleTime = false };
+        var options = SimulatedClusterOptions.Create(nodeCount, seed) with
+        {
+            Protocol = Settings,
+            Network = networkFaults,
+            SkipIdleTime = false,
+        };
         using var cluster = new SimulatedCluster(options, scheduler);
         cluster.Start();
         var failure = RunCheck(cluster, minDuration, check);
