@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Linq;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Coordination;
@@ -83,7 +84,8 @@ public sealed record LeaseResult
     /// <inheritdoc/>
     // The equality of Arr would scan all assemblies, which delays the check of a snapshot by a second.
     public bool Equals(LeaseResult? other) => other is not null && (Refusal, IsOutdated) == (other.Refusal, other.IsOutdated)
-        && Changes.SequenceEqual(other.Changes) && Gone.SequenceEqual(other.Gone) && Gaps.SequenceEqual(other.Gaps);
+        && Enumerable.SequenceEqual(Changes, other.Changes) && Enumerable.SequenceEqual(Gone, other.Gone)
+        && Enumerable.SequenceEqual(Gaps, other.Gaps);
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Refusal, IsOutdated, Changes.Count);

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Coordination;
@@ -91,8 +92,8 @@ internal sealed record WorkerResult(Option<string> Problem, JobAnswer? Job = nul
     public static readonly WorkerResult Done = new(Option<string>.None);
 
     /// <remarks>The equality of LanguageExt's types would scan all assemblies, which delays the check of a snapshot by a second.</remarks>
-    public bool Equals(WorkerResult? other) =>
-        other is not null && Equals(Problem.Case, other.Problem.Case) && Job == other.Job && Refusals.SequenceEqual(other.Refusals);
+    public bool Equals(WorkerResult? other) => other is not null
+        && Equals(Problem.Case, other.Problem.Case) && Job == other.Job && Enumerable.SequenceEqual(Refusals, other.Refusals);
 
     public override int GetHashCode() => HashCode.Combine(Problem.Case, Job);
 }

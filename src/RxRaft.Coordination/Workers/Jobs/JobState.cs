@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Linq;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Coordination;
@@ -152,7 +153,8 @@ internal sealed record JobAnswer(JobPosition Position, OpenOccurrence? Run, Date
 
     /// <inheritdoc cref="WorkerResult.Equals(WorkerResult?)"/>
     public bool Equals(JobAnswer? other) => other is not null
-        && (Position, Run, LastCompleted) == (other.Position, other.Run, other.LastCompleted) && Recorded.SequenceEqual(other.Recorded);
+        && (Position, Run, LastCompleted) == (other.Position, other.Run, other.LastCompleted)
+        && Enumerable.SequenceEqual(Recorded, other.Recorded);
 
     public override int GetHashCode() => Position.GetHashCode();
 }
