@@ -88,6 +88,9 @@ internal sealed record MailSent(string Key) : ICommand<Book, Unit>
 
 internal sealed class Shop : RaftStateMachine<Book>
 {
+    /// <summary>For <c>rxraft query order ID</c>. Null if there is no such order.</summary>
+    public static readonly RaftQuery<Book, Guid, Order?> OrderById = new("order", (book, id) => book.Orders.GetValueOrDefault(id));
+
     public override Book InitialState => new(ImmutableDictionary<Guid, Order>.Empty, [], new("mail"));
 
     /// <summary>Returns the order that a command has changed; null if it has changed none.</summary>

@@ -8,6 +8,8 @@
   href: alarms.md
 - name: Metrics
   href: metrics.md
+- name: Compiler warnings
+  href: analyzer.md
 - name: The command-line tool
   href: tool.md
 - name: HTTP endpoints

@@ -1,0 +1,68 @@
+using System.Collections.Immutable;
+using System.Threading;
+using Microsoft.CodeAnalysis.Diagnostics;
+
+namespace RxRaft.Generators;
+
+/// <summary>Warns about code that <c>Apply</c> can reach, and that gives different results at different nodes or in a replay.</summary>
+/// <remarks>§2.1. The manual describes its rules and its limits in reference/analyzer.md.</remarks>
+[DiagnosticAnalyzer(LanguageNames.CSharp)]
+internal sealed class DeterminismAnalyzer : DiagnosticAnalyzer
+{
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics { get; } = [.. Hazard.All.Select(hazard => hazard.Rule)];
+
+    public override void Initialize(AnalysisContext context)
+    {
+        context.EnableConcurrentExecution();
+        context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
+        context.RegisterCompilationStartAction(start =>
+        {
+            if (start.Compilation.AssemblyName == "RxRaft") return;     // its state machines are the checks around those of users
+
+            // Each file reports its own warnings, because editors show those of a whole compilation only after a build.
+            var gate = new object();
+            ILookup<SyntaxTree?, Diagnostic>? warnings = null;
+            start.RegisterSemanticModelAction(file =>
+            {
+                lock (gate)
+                    warnings ??= Analyze(start.Compilation, file.Options, file.CancellationToken)
+                        .ToLookup(warning => warning.Location.SourceTree);
+                foreach (var warning in warnings[file.SemanticModel.SyntaxTree]) file.ReportDiagnostic(warning);
+            });
+        });
+    }
+
+    private static IEnumerable<Diagnostic> Analyze(Compilation compilation, AnalyzerOptions options, CancellationToken cancellation)
+    {
+        var code = new SourceCode(compilation, cancellation);
+        var graph = new CallGraph(code, new EntryPoints(code, options.AnalyzerConfigOptionsProvider));
+        var (logging, shared, order) = (new Logging(code), new SharedState(code, graph), new HashOrder(code, graph));
+        var reported = new HashSet<(SyntaxNode, Hazard)>();
+        foreach (var (operation, path) in graph.Reached)
+        {
+            var hazard = LibraryHazards.Find(operation, graph)
+                ?? (shared.CanChange(operation) ? Hazard.SharedState : order.Matters(operation) ? Hazard.HashOrder : null);
+            if (hazard is null || (!hazard.HasSideEffects && logging.IsOnlyLogged(operation))) continue;
+
+            // Generated code has caches of its own. It is reported at its caller, where a user can change or suppress something.
+            var site = path.FindHandwrittenSite(operation.Syntax);
+            if (site is null || (site != operation.Syntax && hazard == Hazard.SharedState)) continue;
+
+            // One warning for `File.OpenRead(path).Length`. The inner operation is reached later.
+            if (site.Ancestors().Any(outer => outer.SpanStart == site.SpanStart && reported.Contains((outer, hazard)))) continue;
+
+            if (reported.Add((site, hazard))) yield return hazard.CreateWarning(site, Describe(operation, hazard), path);
+        }
+    }
+
+    private static string Describe(IOperation operation, Hazard hazard) =>
+        hazard == Hazard.HashOrder ? $"the order of '{Shorten(operation.Syntax)}'"
+        : $"'{(operation.GetMember() is { } member ? CallPath.GetName(member) : Shorten(operation.Syntax))}'";
+
+    private static string Shorten(SyntaxNode node)
+    {
+        const int MaxLength = 60;
+        var text = string.Concat(node.ToString().Split('\n').Select(line => line.Trim()));
+        return text.Length <= MaxLength ? text : "..." + text.Substring(text.Length - MaxLength);
+    }
+}

@@ -1,0 +1,91 @@
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Microsoft.CodeAnalysis.Diagnostics;
+using Microsoft.CodeAnalysis.Operations;
+
+namespace RxRaft.Generators;
+
+/// <summary>Code that a node calls, and that must be deterministic.</summary>
+/// <param name="name">The subject of a warning.</param>
+/// <param name="member">A method or a field; null for a query.</param>
+/// <param name="function">The argument that defines a query; null for a member.</param>
+internal sealed class EntryPoint(string name, ISymbol? member, IOperation? function = null)
+{
+    public string Name => name;
+
+    public ISymbol? Member => member;
+
+    public IOperation? Function => function;
+
+    public bool HasContext => member is IMethodSymbol method && method.Parameters.Any(parameter => parameter.Type.Name == "ApplyContext");
+
+    /// <summary>Whether the node uses what it returns. The callers of a domain in a project of its own are not known.</summary>
+    public bool ReturnsOutcome { get; set; } = true;
+
+    /// <summary>The declared types of the values that it gets from the node.</summary>
+    public IEnumerable<ITypeSymbol> InputTypes => ((member ?? (function?.Type as INamedTypeSymbol)?.DelegateInvokeMethod) as IMethodSymbol)?
+        .Parameters.Select(parameter => parameter.Type) ?? [];
+}
+
+/// <summary>Finds the commands, state machines and queries of a project.</summary>
+internal sealed class EntryPoints(SourceCode code, AnalyzerConfigOptionsProvider options)
+{
+    /// <summary>The key in <c>.editorconfig</c> that makes entry points of all members in some files.</summary>
+    private const string DomainOption = "rxraft_deterministic";
+
+    public IEnumerable<INamedTypeSymbol> StateMachines =>
+        code.Types.Where(type => TypeGraph.GetParents(type).Any(parent => IsOfRxRaft(parent, "RaftStateMachine`1")));
+
+    public IEnumerable<INamedTypeSymbol> Commands => code.Types.Where(type => GetContracts(type).Any());
+
+    /// <summary>Returns those with a context first, so that code which a command reaches gets the remedy for commands.</summary>
+    public IEnumerable<EntryPoint> FindAll() =>
+        FindInCommands().Concat(FindInStateMachines()).OrderBy(entry => !entry.HasContext).Concat(FindQueries()).Concat(FindInDomain());
+
+    private static bool IsOfRxRaft(INamedTypeSymbol type, string name) => type.MetadataName == name && type.GetNamespace() == "RxRaft";
+
+    private static IEnumerable<INamedTypeSymbol> GetContracts(INamedTypeSymbol type) =>
+        type.AllInterfaces.Where(parent => IsOfRxRaft(parent, "ICommand`2"));
+
+    private static EntryPoint Create(ISymbol member) => new($"'{CallPath.GetName(member)}'", member.OriginalDefinition);
+
+    private IEnumerable<EntryPoint> FindInCommands() =>
+        from command in Commands
+        from contract in GetContracts(command)
+        from apply in contract.GetMembers("Apply").OfType<IMethodSymbol>()
+        let implementation = SourceCode.FindImplementation(command, apply)
+        where implementation is not null
+        select Create(implementation);
+
+    private IEnumerable<EntryPoint> FindInStateMachines() =>
+        from machine in StateMachines
+        from method in machine.GetMembers().OfType<IMethodSymbol>()
+        where method is { IsOverride: true, Name: "Apply" or "get_InitialState" or "GetNextTimer" or "UpgradeState" or "ApplyRestore" }
+        from member in new[] { method, method.AssociatedSymbol }        // InitialState may have an initializer instead of a getter
+        where member is not null
+        select Create(member);
+
+    /// <remarks>Asking the compiler is slow, so it is only asked in files that name the type.</remarks>
+    private IEnumerable<EntryPoint> FindQueries() =>
+        from file in code.FindNames("RaftQuery").Concat(code.FindNames("FeedFilter")).Select(name => name.SyntaxTree).Distinct()
+        from list in file.GetRoot().DescendantNodes().OfType<ArgumentListSyntax>()
+        where list is { Arguments.Count: > 1, Parent: not InvocationExpressionSyntax }
+        let call = code.GetOperation(list.Parent!)
+        where call?.GetMember()?.ContainingType is { Name: "RaftQuery" or "FeedFilter" } type && type.GetNamespace() == "RxRaft"
+        let arguments = call.ChildOperations.OfType<IArgumentOperation>()
+        let name = arguments.Select(argument => argument.Value.ConstantValue.Value).OfType<string>().FirstOrDefault()
+        from argument in arguments
+        where argument.Value.Type is { TypeKind: TypeKind.Delegate }
+        select new EntryPoint(name is null ? "A query" : $"The query '{name}'", member: null, argument.Value);
+
+    private IEnumerable<EntryPoint> FindInDomain()
+    {
+        var files = new HashSet<SyntaxTree?>(code.Files.Where(file =>
+            options.GetOptions(file).TryGetValue(DomainOption, out var text) && bool.TryParse(text, out var isOn) && isOn));
+        return files.Count == 0 ? [] :
+            from type in code.Types
+            from method in type.GetMembers().OfType<IMethodSymbol>()
+            where method is { DeclaredAccessibility: not Accessibility.Private, Name: not nameof(GetHashCode) }
+            where files.Contains(method.Locations.FirstOrDefault()?.SourceTree)
+            select new EntryPoint($"'{CallPath.GetName(method)}'", method) { ReturnsOutcome = false };
+    }
+}

@@ -1,0 +1,181 @@
+using Microsoft.CodeAnalysis.Operations;
+
+namespace RxRaft.Generators;
+
+/// <summary>Follows the items of a hash collection through LINQ, variables and calls, to see whether their order is used.</summary>
+/// <remarks>Where that cannot be decided, it assumes that the code is right. Simulations reverse the order, and find the rest.</remarks>
+internal sealed class HashOrder(SourceCode code, CallGraph graph)
+{
+    private readonly HashSet<IOperation> visited = [];
+
+    /// <summary>The calls through whose parameters the items have come, so that a result is followed only to its own caller.</summary>
+    private readonly Stack<IOperation> callers = new();
+
+    /// <summary>Whether a type finds its items by their keys or values, so that it forgets in which order they were added.</summary>
+    public static bool IsKeyed(ITypeSymbol? type) => type is INamedTypeSymbol && TypeGraph.IsLibraryType(type) && type.Name switch
+    {
+        "Builder" => IsKeyed(type.ContainingType),
+        "OrderedDictionary" => false,
+        var name => name is "SortedList" or "Hashtable" or "ConcurrentBag" or "ILookup"
+            || name.EndsWith("Dictionary", StringComparison.Ordinal) || name.EndsWith("Set", StringComparison.Ordinal)
+            || name.EndsWith("Map", StringComparison.Ordinal),
+    };
+
+    public static bool IsSequence(ITypeSymbol? type) => type is { SpecialType: not SpecialType.System_String }
+        && (type.Name is "IEnumerable" or "Span" or "ReadOnlySpan" || type.AllInterfaces.Any(parent => parent.Name == "IEnumerable"));
+
+    public static bool IsFloatingPoint(ITypeSymbol? type) => type?.SpecialType is SpecialType.System_Double or SpecialType.System_Single;
+
+    /// <summary>Whether an operation is a hash collection that is enumerated, in a way that lets the order reach an outcome.</summary>
+    public bool Matters(IOperation collection)
+    {
+        var enumerates = collection.Parent switch
+        {
+            IForEachLoopOperation or ISpreadOperation => true,
+            IConversionOperation conversion => IsSequence(conversion.Type) && !IsKeyed(conversion.Type),
+            var user => (user is IArgumentOperation ? user.Parent : user)?.GetMember() is { } member && !code.Declares(member)
+                && member.Name is "Keys" or "Values" or "Pairs" or "AsEnumerable" or "ToSeq" or "ToArray" or "ToList" or "Fold",
+        };
+        if (!enumerates || !IsHashCollection(collection.Type)) return false;
+
+        // These classes of .NET keep the order in which a table was written.
+        if (collection.WithoutConversions().GetMember() is { IsStatic: true, Kind: SymbolKind.Field or SymbolKind.Property }
+            && collection.Type.IsIn("System.Collections.Generic")) return false;
+
+        visited.Clear();
+        return IsUsed(collection, isCopy: false);
+    }
+
+    private static bool IsHashCollection(ITypeSymbol? type) => IsKeyed(type) && (type!.ContainingType ?? type).Name is var name
+        && name is not ("Map" or "Set" or "ILookup") && !name.Contains("Sorted");
+
+    /// <summary>Whether the order of a sequence reaches an outcome from here.</summary>
+    /// <param name="isCopy">False for the hash collection itself, perhaps behind an interface. Storing that stores no order.</param>
+    private bool IsUsed(IOperation sequence, bool isCopy)
+    {
+        if (!visited.Add(sequence) || sequence.Ancestors().Any(Logging.IsLogging)) return false;
+
+        return sequence.Parent switch
+        {
+            IConversionOperation or IConditionalOperation or ICoalesceOperation or ITranslatedQueryOperation
+                or ISwitchExpressionOperation or ISwitchExpressionArmOperation =>
+                !IsKeyed(sequence.Parent.Type) && IsUsed(sequence.Parent, isCopy),
+            ISpreadOperation { Parent: { } collection } => !IsKeyed(collection.Type) && IsUsed(collection, isCopy: true),
+            IForEachLoopOperation loop => IsUsedInLoop(new(code, graph, loop.Body, loop.Locals)),
+            IVariableInitializerOperation { Parent: IVariableDeclaratorOperation variable } => IsUsed(variable.Symbol, isCopy),
+            ISimpleAssignmentOperation { Target: var target } when target != sequence => target switch
+            {
+                ILocalReferenceOperation or IParameterReferenceOperation => IsUsed(target.GetMember()!, isCopy),
+                _ => isCopy && target is not IDiscardOperation,
+            },
+            ITupleOperation or ISymbolInitializerOperation => isCopy,
+            IReturnOperation result => IsUsedByCaller(result, isCopy),
+            IArrayElementReferenceOperation or IImplicitIndexerReferenceOperation
+                or IPropertyReferenceOperation { Property.IsIndexer: true } => isCopy,
+            IPropertyReferenceOperation property => IsUsedByLibrary(property),
+            IInvocationOperation call => IsUsedByLibrary(call),
+            IArgumentOperation argument => IsUsedByCallee(argument, isCopy),
+            _ => false,
+        };
+    }
+
+    private bool IsUsed(ISymbol variable, bool isCopy)
+    {
+        var uses = code.FindReferences(variable).ToList();
+        var isSorted = uses.Exists(use => GetNextCall(use)?.GetMember()?.Name == "Sort");
+        return !isSorted && uses.Exists(use => IsUsed(use, isCopy));
+    }
+
+    private bool IsUsedInLoop(LoopBody body) => body.DependsOnOrder()
+        || body.FindFilledVariables().Any(variable => IsUsed(variable, isCopy: true))
+        || body.FindYields().Any(result => IsUsedByCaller(result, isCopy: true));
+
+    private bool IsUsedByCallee(IArgumentOperation argument, bool isCopy)
+    {
+        var call = argument.Parent!;
+        if (code.FindParameter(argument) is not { } parameter)
+            return call is IObjectCreationOperation && !TypeGraph.IsLibraryType(call.Type!) ? isCopy : IsUsedByLibrary(call);
+
+        if (parameter.ContainingType.IsRecord && Operations.IsPrimaryConstructor((IMethodSymbol)parameter.ContainingSymbol))
+            return isCopy && !IsKeyed(parameter.Type);
+
+        callers.Push(call);
+        var isUsed = IsUsed(parameter, isCopy);
+        callers.Pop();
+        return isUsed;
+    }
+
+    private bool IsUsedByCaller(IReturnOperation result, bool isCopy)
+    {
+        if (result.Ancestors().OfType<IAnonymousFunctionOperation>().FirstOrDefault()?.Parent is { } lambda)
+            return graph.Entries.Any(entry => entry.Function == lambda)
+                ? isCopy
+                : lambda.Parent?.Parent is IInvocationOperation call && IsOrdered(call.Type) && IsUsed(call, isCopy);
+
+        if (callers.Count > 0)
+        {
+            var call = callers.Pop();
+            var isUsed = IsUsed(call, isCopy);
+            callers.Push(call);
+            return isUsed;
+        }
+
+        return result.GetOwner() is { } method && (graph.Entries.Any(entry => entry.ReturnsOutcome && method.IsSame(entry.Member))
+            ? isCopy
+            : graph.FindCalls(method).Any(call => call is IMethodReferenceOperation
+                ? isCopy && graph.Entries.Any(entry => entry.Function == call.Parent)
+                : IsUsed(call, isCopy)));
+    }
+
+    private bool IsUsedByLibrary(IOperation call)
+    {
+        var lambda = call.ChildOperations.SelectMany(argument => argument.ChildOperations.OfType<IDelegateCreationOperation>())
+            .Select(function => function.Target).OfType<IAnonymousFunctionOperation>().FirstOrDefault();
+        var body = lambda is null ? null : new LoopBody(code, graph, lambda.Body, lambda.Symbol.Parameters.Reverse().Take(1));
+        return call.GetMember()?.Name switch
+        {
+            _ when IsKeyed(call.Type) => false,
+            "Order" or "OrderDescending" or "OrderBy" or "OrderByDescending" or "Single" or "SingleOrDefault" or "Min" or "Max" or "MinBy"
+                or "MaxBy" or "RemoveRange" => false,
+            "Except" or "ExceptBy" or "Intersect" or "IntersectBy" when !visited.Contains(call.GetReceiver()!) => false,
+            "Sum" or "Average" => call.GetMember() is IMethodSymbol method && IsFloatingPoint(GetSummedType(method)),
+            "Where" or "Filter" when body?.IsLookup == true && IsFirst(GetNextCall(call)) => false,
+            _ when IsFirst(call) => body?.IsLookup != true && !IsOnlyTested(call),
+            "Take" or "TakeLast" or "TakeWhile" or "Skip" or "SkipLast" or "SkipWhile" or "ElementAt" or "ElementAtOrDefault" or "Chunk"
+                or "Zip" or "Index" or "IndexOf" or "DistinctBy" or "SequenceEqual" => true,
+            "Join" or "Concat" or "AppendJoin" when !IsSequence(call.Type) => true,
+            nameof(ToString) when call.GetReceiver()?.Type?.Name == "StringBuilder" => true,
+            "Select" when lambda?.Symbol.Parameters.Length == 2 => true,
+            "Aggregate" or "Fold" or "ForEach" or "Iter" => body is not null && (IsUsedInLoop(body)
+                || (IsOrdered(call.Type) && IsUsed(call, isCopy: true))
+                || IsFloatingPoint(call.Type) || call.Type?.SpecialType == SpecialType.System_String),
+            "AddRange" or "InsertRange" when call.Type?.SpecialType == SpecialType.System_Void => call.GetReceiver() is { } list
+                && IsOrdered(list.Type) && (list is not ILocalReferenceOperation local || IsUsed(local.Local, isCopy: true)),
+            _ => IsOrdered(call.Type) && IsUsed(call, isCopy: true),
+        };
+    }
+
+    private static bool IsFirst(IOperation? call) =>
+        call?.GetMember()?.Name is "First" or "FirstOrDefault" or "Last" or "LastOrDefault" or "Find" or "Head" or "HeadOrNone";
+
+    /// <summary>Returns the next call in a chain, but not one of <c>Select</c>.</summary>
+    private static IOperation? GetNextCall(IOperation call) => call.Ancestors().FirstOrDefault(user =>
+        user is not (IArgumentOperation or IConversionOperation or ITranslatedQueryOperation) && user.GetMember()?.Name != "Select");
+
+    private static bool IsOrdered(ITypeSymbol? type) => IsSequence(type) && !IsKeyed(type);
+
+    private static ITypeSymbol? GetSummedType(IMethodSymbol method) =>
+        (method.Parameters.LastOrDefault()?.Type as INamedTypeSymbol)?.TypeArguments.LastOrDefault();
+
+    /// <summary>Whether the code only asks if there is a value, as in <c>is null</c>.</summary>
+    private static bool IsOnlyTested(IOperation value) =>
+        (value.Parent is IConversionOperation conversion ? conversion.Parent : value.Parent) switch
+        {
+            IIsPatternOperation { Pattern: var pattern } =>
+                ((pattern as INegatedPatternOperation)?.Pattern ?? pattern) is IConstantPatternOperation constant && IsNull(constant.Value),
+            IBinaryOperation comparison => IsNull(comparison.RightOperand),
+            _ => false,
+        };
+
+    private static bool IsNull(IOperation value) => value.WithoutConversions().ConstantValue is { HasValue: true, Value: null };
+}

@@ -1,0 +1,95 @@
+using System.Threading.Tasks;
+using static RxRaft.Architecture.AnalyzedProject;
+
+namespace RxRaft.Architecture;
+
+/// <summary>The analyzer reports the enumeration of a hash collection only if its order reaches the outcome.</summary>
+public sealed class HashOrderTests
+{
+    private const string Loop = "foreach (var item in state.Items.Values) ";
+
+    private const string Helpers = """
+        § static class R
+        {
+            public static IEnumerable<Item> GetCheap(State state) => state.Items.Values.Where(item => item.Price < 5);
+            public static IEnumerable<string> GetNames(State state) { foreach (var item in state.Items.Values) yield return item.Name; }
+            public static IEnumerable<string> Trim(IEnumerable<string> names) => names.Select(name => name.Trim());
+            public static State Mail(this State state, string to) => state with { Mails = state.Mails.Add(to, default) };
+            public static State Note(this State state, Item item) =>
+                state with { Items = state.Items.SetItem(item.Name, item with { Notes = item.Notes.Add(item.Name) }) };
+        }
+        """;
+
+    [Theory]
+    [InlineData("state.Tags.First()", "state.Tags.Order(StringComparer.Ordinal).First()")]
+    [InlineData("state.Items.Keys.First()", "state.Sorted.Keys.First()")]
+    [InlineData("state.Log.ToImmutableHashSet().First()", "state.Log.Distinct().First()")]
+    [InlineData("var set = new HashSet<string>(state.Log); return (state, set.Last());", "new HashSet<string>(state.Log).Count")]
+    [InlineData("state.Items.Values.First(item => item.Price == 0)", "state.Items.Values.First(item => item.Name == Name)")]
+    [InlineData(
+        "state.Items.Values.Where(i => i.Price > 0).First()", "state.Items.Values.Where(i => i.Name == Name).Select(i => 1).First()")]
+    [InlineData("state.Tags.FirstOrDefault(tag => tag.Length > 1)", "state.Tags.FirstOrDefault(tag => tag.Length > 1) is not null")]
+    [InlineData("state.Tags.Take(2).ToImmutableHashSet()", "state.Tags.Where(tag => tag != \"\").ToImmutableHashSet()")]
+    [InlineData("string.Join(',', state.Tags)", "string.Join(',', state.Tags.ToImmutableSortedSet(StringComparer.Ordinal))")]
+    [InlineData("state.Items.Values.Sum(item => item.Weight)", "state.Items.Values.Sum(item => item.Price)")]
+    [InlineData("state.Tags.Select((tag, i) => (tag, i)).ToDictionary()", "state.Tags.Select(tag => (tag, 1)).ToDictionary()")]
+    [InlineData("state.Tags.ToArray()[0]", "state.Tags.ToArray().Length")]
+    [InlineData("state.Map.Keys.First()", "state.Map.Keys.Count()")]
+    [InlineData("(from tag in state.Tags select tag).ToList()", "(from tag in state.Tags orderby tag select tag).ToList()")]
+    [InlineData("state.Tags.Except(state.Log.AsEnumerable()).ToList()", "state.Log.Except(state.Tags.AsEnumerable()).ToList()")]
+    [InlineData("state.Log.SelectMany(_ => state.Tags).ToList()", "state.Log.SelectMany(_ => state.Tags).Count()")]
+    public Task Order_in_an_expression_is_reported(string faulty, string correct) => AssertFindsAsync(110, faulty, correct);
+
+    [Theory]
+    [InlineData("state = state with { Log = [.. state.Tags] };", "state = state with { Tags = [.. state.Items.Keys] };")]
+    [InlineData(
+        "state = state with { Log = state.Log.AddRange(state.Tags) };", "state = state with { Log = state.Log.RemoveRange(state.Tags) };")]
+    [InlineData("new Item(Name, 0, 0, state.Tags.ToImmutableList())", "new Item(Name, state.Tags.Count(tag => tag != Name), 0, [])")]
+    [InlineData("var all = state.Tags.ToList(); return (state, all);", "var all = state.Tags.ToList(); all.Sort(); return (state, all);")]
+    [InlineData("state.Items.Keys", "(IReadOnlyCollection<string>)state.Tags")]
+    public Task Stored_order_is_reported(string faulty, string correct) => AssertFindsAsync(110, faulty, correct);
+
+    [Theory]
+    [InlineData(Loop + "if (item.Price > 0) return (state, item);", Loop + "if (item.Price > 0) return (state, true);")]
+    [InlineData(Loop + "if (item.Name != \"\") return (state, item);", Loop + "if (item.Name == Name) return (state, item);")]
+    [InlineData(
+        "Item last = null; " + Loop + "last = item; return (state, last);",
+        "var max = 0; " + Loop + "if (item.Price > max) max = item.Price; return (state, max);")]
+    [InlineData(
+        "var names = new List<string>(); " + Loop + "names.Add(item.Name); return (state, names);",
+        "var names = new List<string>(); " + Loop + "names.Add(item.Name); return (state, state.Items.RemoveRange(names));")]
+    [InlineData(
+        Loop + "state = state with { Log = state.Log.Add(item.Name) };", Loop + "state = state with { Tags = state.Tags.Add(item.Name) };")]
+    [InlineData(
+        "var n = 0; var ids = state.Map; " + Loop + "ids = ids.Add(item.Name, ++n); return (state, ids);",
+        "var n = 0; " + Loop + "{ n += item.Price; if (n > 9) return (state, false); } return (state, n);")]
+    [InlineData(
+        "var left = 9; var tags = state.Tags; " + Loop + "{ if (left-- == 0) break; tags = tags.Add(item.Name); }",
+        "var isFound = false; " + Loop + "if (item.Price > 0) { isFound = true; break; }")]
+    [InlineData(
+        "var text = \"\"; " + Loop + "text += item.Name; return (state, text);", "var sum = 0m; " + Loop + "sum = sum + item.Price;")]
+    [InlineData(
+        "var text = new StringBuilder(); " + Loop + "text.Append(item.Name); return (state, text.ToString());", Loop + "{ _ = item; }")]
+    [InlineData(Loop + "state = state.Mail(item.Name);" + Helpers, Loop + "state = state.Note(item);" + Helpers)]
+    [InlineData(
+        "state.Tags.Aggregate(state, (s, tag) => s.Mail(tag))" + Helpers,
+        "state.Items.Values.Aggregate(state, (s, i) => s.Note(i))" + Helpers)]
+    public Task Order_in_a_loop_is_reported(string faulty, string correct) => AssertFindsAsync(110, faulty, correct);
+
+    [Theory]
+    [InlineData("R.GetCheap(state).First()", "R.GetCheap(state).Count()")]
+    [InlineData("R.GetNames(state).ToList()", "R.GetNames(state).Order().ToList()")]
+    [InlineData("R.Trim(state.Tags).First()", "(R.Trim(state.Tags).Any(), R.Trim(state.Log).First())")]
+    public Task Order_is_followed_through_calls(string faulty, string correct) =>
+        AssertFindsAsync(110, faulty + Helpers, correct + Helpers);
+
+    [Theory]
+    [InlineData("state.Items.Count + state.Items.Count(pair => pair.Value.Price > 0)")]
+    [InlineData("state.Items.Any(pair => pair.Key == Name) && state.Items.Values.All(item => item.Price > 0)")]
+    [InlineData("state.Items.Values.Max(item => item.Price) + state.Items.Values.Average(item => item.Price)")]
+    [InlineData("state.Items.GetValueOrDefault(Name).Notes.First()")]
+    [InlineData("state.Items.Values.GroupBy(item => item.Price).ToImmutableDictionary(group => group.Key, group => group.Count())")]
+    [InlineData("state.Items.RemoveRange(state.Items.Where(pair => pair.Value.Price == 0).Select(pair => pair.Key).ToList())")]
+    [InlineData("T.Table.First().Key § static class T { public static readonly Dictionary<string, int> Table = new() { [\"a\"] = 1 }; }")]
+    public async Task Use_without_order_is_not_reported(string code) => Assert.Empty(await FindMessagesAsync(InApply(code)));
+}
