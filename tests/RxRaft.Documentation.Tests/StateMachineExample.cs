@@ -31,17 +31,6 @@ public sealed class Bank : RaftStateMachine<Balances>
 
 public sealed class StateMachineExample
 {
-    // begin-snippet: testing-without-a-cluster
-    [Fact]
-    public void Deposit_raises_the_balance()
-    {
-        var (balances, result) = new Deposit("ada", 100).Apply(new Bank().InitialState, new ApplyContext());
-
-        Assert.Equal(100, result);
-        Assert.Equal(100, Bank.Balance.For("ada").Evaluate(balances));
-    }
-    // end-snippet
-
     [Fact]
     public async Task Every_node_accepts_commands_and_reads()
     {

@@ -15,13 +15,15 @@ public class VirtualCluster : IDisposable
     private readonly Dictionary<NodeId, Action<IServiceCollection>> programs = [];
 
     /// <summary>Starts three hosted nodes, and gives them the time for an election.</summary>
-    public VirtualCluster(Action<IServiceCollection> program, bool failOnExceptions = true, bool checksQueryKeys = true) : this()
+    public VirtualCluster(
+        Action<IServiceCollection> program, bool failOnExceptions = true, bool checksQueryKeys = true, bool checksDeterminism = true)
+        : this()
     {
         // That check runs every observed query after each command.
         var options = checksQueryKeys
             ? Defaults
             : Defaults with { CustomizeNode = node => node with { Simulation = node.Simulation with { ReportWrongKeys = null } } };
-        Create(options, (_, services) => program(services), failOnExceptions).Start();
+        Create(options with { CheckDeterminism = checksDeterminism }, (_, services) => program(services), failOnExceptions).Start();
         Advance(5);
     }
 

@@ -1,7 +1,7 @@
 namespace RxRaft;
 
 /// <summary>The feature level, time and index of a command. They are the same at every node, and in every replay.</summary>
-/// <remarks>A unit test sets only what its command reads: <c>new ApplyContext()</c> has feature level 1.</remarks>
+/// <remarks>A unit test gets one from <c>stateMachine.CreateContext()</c> in RxRaft.Testing. The default value has level 1.</remarks>
 public readonly record struct ApplyContext
 {
     internal ApplyContext(int featureLevel, TimeSpan elapsedTime, LogIndex index) =>

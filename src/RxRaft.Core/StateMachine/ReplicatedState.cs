@@ -135,9 +135,17 @@ internal static class ReplicatedState
     {
         // The initial state of a program is already one of its lowest level.
         for (var next = Math.Max(fromLevel, stateMachine.MinFeatureLevel) + 1; next <= toLevel; next++)
-            state = stateMachine.UpgradeState(state, next);
+            state = RequireNotErased(state, stateMachine.UpgradeState(state, next), nameof(stateMachine.UpgradeState));
         return state;
     }
+
+    /// <summary>Returns the next state. Null is a <c>default</c> in some branch, unless the state was null before.</summary>
+    /// <param name="origin">The name of the method that has returned it.</param>
+    /// <exception cref="InvalidOperationException">The state would be erased.</exception>
+    internal static TState RequireNotErased<TState>(TState state, TState next, string origin) => next is null && state is not null
+        ? throw new InvalidOperationException($"{origin} has returned a null state, which would erase all data. Return the state that "
+            + "it got if nothing changes. If the state may become empty, wrap it in a record")
+        : next;
 
     private static void AdvanceClocks<TState, TResult>(ReplicatedStateBuilder<TState, TResult> builder, Payload payload)
     {
@@ -161,7 +169,8 @@ internal static class ReplicatedState
 
         // A state machine that becomes active later may have missed several restores. The pause of the outbox shows a clone among them.
         var isClone = metadata.IsClone || (!isRestore && metadata.IsPaused(ClusterPauses.Outbox));
-        builder.State = stateMachine.ApplyRestore(builder.State, isClone, builder.Context);
+        var restored = stateMachine.ApplyRestore(builder.State, isClone, builder.Context);
+        builder.State = RequireNotErased(builder.State, restored, nameof(stateMachine.ApplyRestore));
         builder.AwaitsRestore = false;
         return None;
     }

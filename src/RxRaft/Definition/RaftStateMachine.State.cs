@@ -70,6 +70,9 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     internal CommandTable<TState> Commands => commands;
 
+    /// <summary>The state machine of the application, without the checks and simulated faults around it.</summary>
+    internal virtual RaftStateMachine<TState> Unwrapped => this;
+
     StateMachineContract IStateMachine<TState>.Contract => Contract;
 
     CommandTable<TState> IStateMachine<TState>.Commands => commands;

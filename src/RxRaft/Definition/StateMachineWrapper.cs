@@ -10,6 +10,8 @@ internal abstract class StateMachineWrapper<TState> : RaftStateMachine<TState>
 
     protected StateMachineWrapper(RaftStateMachine<TState> inner) : base(inner) => this.inner = inner;
 
+    internal sealed override RaftStateMachine<TState> Unwrapped => inner.Unwrapped;
+
     public sealed override string Name => inner.Name;
 
     public sealed override IEnumerable<RaftQuery> Queries => inner.Queries;

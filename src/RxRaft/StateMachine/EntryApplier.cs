@@ -75,7 +75,7 @@ internal sealed class EntryApplier<TState>(
             // The cluster may stay at any of the levels, and takes a snapshot there.
             for (var next = Math.Max(level, machine.MinFeatureLevel) + 1; next <= machine.MaxFeatureLevel; next++)
             {
-                upgraded = machine.UpgradeState(upgraded, next);
+                upgraded = machine.Upgrade(upgraded, next - 1, next);
                 verifier.VerifyLevel(upgraded, next);
                 verifier.VerifyWithoutSnapshot(upgraded);
                 machine.GetNextTimer(upgraded);     // it must not throw at any level

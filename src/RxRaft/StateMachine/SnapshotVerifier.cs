@@ -139,10 +139,8 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
         var copy = Deserialize(stateMachine.StateSerializer, bytes, static (format, data) => format.DeserializeSequence(data), "state");
         if (Evaluate(() => ValueDigest.Compute(stateMachine.GetComparedValue(copy)), "state") == digest) return;
 
-        const string Remedy = "correct the serializer or, if that member is only a cache, leave it out in GetComparedValue";
         throw new SerializationLossException(Evaluate(
-            () => ValueDifference.DescribeLoss(stateMachine.GetComparedValue(state), stateMachine.GetComparedValue(copy), "state", Remedy),
-            "state"));
+            () => ValueDifference.DescribeLoss(stateMachine.GetComparedValue(state), stateMachine.GetComparedValue(copy)), "state"));
     }
 
     /// <summary>A full heap could make any thread of the process fail. The other two thirds are for the state itself and the log.</summary>

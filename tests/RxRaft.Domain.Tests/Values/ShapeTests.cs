@@ -53,6 +53,11 @@ public sealed class ShapeTests
         ["many errors"] = Plain(Error.New(1, "a") + new SoldOut(Order) + Errors.Bottom, Show),
         ["error with an exception"] = Plain(Error.New(new FormatException("outer", new TimeoutException("inner"))), Show),
         ["error declared as Expected"] = Plain(new Expected("sold", 409), Show),
+        ["F#, records and collections"] = Plain(FSharp.Values.fullCart),
+        ["F#, empty collections and options"] = Plain(FSharp.Values.emptyCart),
+        ["F#, records with FSharp.SystemTextJson"] = WithOptions(FSharp.Values.fullCart, FSharp.Values.converters()),
+        ["F#, unions without fields"] = WithOptions(FSharp.Values.openOrder, FSharp.Values.converters()),
+        ["F#, unions with fields"] = WithOptions(FSharp.Values.paidOrder, FSharp.Values.converters()),
         ["NodaTime, Instant"] = Converted(Noon, Noda),
         ["NodaTime, Duration and Period"] = Converted((NodaTime.Duration.FromMinutes(5), Period.FromMonths(2)), Noda),
         ["NodaTime, ZonedDateTime"] = Converted(Noon.InZone(DateTimeZoneProviders.Tzdb["Europe/Berlin"]), Noda),
@@ -99,6 +104,15 @@ public sealed class ShapeTests
 
     [Fact]
     public void Error_of_the_application_must_be_listed() => AssertRefusedEverywhere<Fin<int>>("add [JsonDerivedType(typeof(SoldOut)");
+
+    [Fact]
+    public void FSharp_union_needs_converters() => AssertRefusedEverywhere<FSharp.Values.Order>("FSharp.SystemTextJson");
+
+    [Fact]
+    public void FSharp_result_needs_converters() => AssertRefusedEverywhere<FSharp.Values.Answer>("FSharp.SystemTextJson");
+
+    [Fact]
+    public void CSharp_union_is_refused_because_its_case_has_no_stored_name() => AssertRefusedEverywhere<NumberOrText>("closed record");
 
     [Fact]
     public void Sorted_ids_that_compare_by_culture_are_refused_at_the_start()
@@ -148,6 +162,17 @@ public sealed class ShapeTests
             Assert.Matches($@"as JSON: \(*{path}", refusal);
             Assert.Contains(remedy, refusal, StringComparison.Ordinal);
         }
+    }
+
+    /// <summary>What C# 15 compiles <c>union NumberOrText(int, string)</c> to.</summary>
+    [System.Runtime.CompilerServices.Union]
+    private readonly struct NumberOrText
+    {
+        public NumberOrText(int value) => Value = value;
+
+        public NumberOrText(string value) => Value = value;
+
+        public object Value { get; }
     }
 
     private sealed record Shape<T>(T Value, Func<T, string> Show, bool IsMutable, JsonSerializerOptions? Options) : IShape

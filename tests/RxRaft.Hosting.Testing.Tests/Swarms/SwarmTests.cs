@@ -84,6 +84,20 @@ public sealed class SwarmTests
     }
 
     [Fact]
+    public void Exception_of_the_generator_of_commands_is_the_failure()
+    {
+        var workload = Workload with
+        {
+            GenerateCommand = (random, number, state) =>
+                number > 3 ? throw new InvalidOperationException("no order") : Workload.GenerateCommand(random, number, state),
+        };
+
+        var failure = Assert.Throws<SwarmFailedException>(() => Swarm.Run(seed: 1, swarm => swarm.WithWorkload(workload)));
+
+        Assert.Contains("InvalidOperationException: no order", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Workload_chooses_from_the_same_catalogue()
     {
         var all = Swarm.Evaluate(seed: 1, swarm => swarm.WithWorkload(Workload));

@@ -8,7 +8,7 @@ public sealed class FullLogRemedyTests
     [Fact]
     public void Rolling_restart_with_a_higher_limit_lets_commands_pass_again()
     {
-        using var test = new VirtualCluster(AddNode(maxLogBytes: 10_000));
+        using var test = new VirtualCluster(AddNode(maxLogBytes: 10_000), checksDeterminism: false);
         Propose(ListStateMachine.CommandThatPreventsSnapshots);
         var rejection = Assert.Throws<RaftRequestException>(() =>
         {

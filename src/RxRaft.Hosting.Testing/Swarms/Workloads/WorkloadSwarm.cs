@@ -73,8 +73,8 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
         };
         var failure = RunPlan(plan, cluster, faultInjector, workload, commandCheck, feedCheck, preferenceCheck, stateMachine.StopFaults);
 
-        // Nodes that have found a wrong state stop applying. Their alarm then names the cause of the missing progress.
-        if (failure.Exists(found => found.Property == SimulationFailure.Liveness)) failure = alarmCheck.Failure | failure;
+        // Progress also ends when the clients have crashed, or when nodes have found a wrong state. That cause is then the failure.
+        if (failure.Exists(found => found.Property == SimulationFailure.Liveness)) failure = workload.Crash | alarmCheck.Failure | failure;
         return new(seed, plan.ToString(), cluster.Cluster.ProtocolTime, getReasons(),
             failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure | feedCheck.Failure
             | preferenceCheck.Failure);

@@ -38,6 +38,10 @@ internal sealed class WorkloadClients<TState>(
     /// <summary>The first call that has ended at a wrong time, or with another result than an earlier one with the same key.</summary>
     public Option<SimulationFailure> Failure => Calls.Failure;
 
+    /// <summary>The exception that has ended a client, such as one of the workload's own functions.</summary>
+    public Option<SimulationFailure> Crash =>
+        Optional(clientTasks.Find(client => client.IsFaulted)?.Exception?.InnerException).Map(SimulationFailure.FromException);
+
     /// <summary>The recorded requests and results.</summary>
     public History<ICommand<TState>, object?> History { get; private set; } = History<ICommand<TState>, object?>.Empty;
 
@@ -241,8 +245,9 @@ internal sealed class WorkloadClients<TState>(
 
     private ICommand<TState> GenerateCommand()
     {
-        var state = cluster.LatestStates.Values.Select(latest => Some(latest.State)).FirstOrDefault();
-        var command = definition.GenerateCommand(random, ++commandCount, state.IfNone(definition.StateMachine.InitialState));
+        var state = cluster.LatestStates.Values.Select(latest => latest.State).DefaultIfEmpty(definition.StateMachine.InitialState).First();
+        var command = definition.GenerateCommand(random, ++commandCount, state)
+            ?? throw new InvalidOperationException($"{nameof(definition.GenerateCommand)} of the workload has returned null");
         CommandCheck?.AddCommand(command);
         return command;
     }

@@ -47,7 +47,10 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
         private const int ValuesPerEntry = 1_000;
 
         private readonly DeterminismCheck<TState> check = new(
-            stateMachine, CheckDepth.AllStates, detail => properties.Report(SimulationFailure.Determinism, detail), ReversedTrieNode.Tries);
+            stateMachine, CheckDepth.AllStates, detail => properties.Report(SimulationFailure.Determinism, detail), ReversedTrieNode.Tries)
+        {
+            StateSerializer = stateMachine.Unwrapped.StateSerializer,
+        };
 
         private readonly Dictionary<LogIndex, (NodeId, DeterminismCheck<TState>.Execution)> firstExecutions = [];
         private LogIndex nextCheck;

@@ -111,7 +111,7 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
 
     private TState Upgrade(TState state)
     {
-        TState Convert(TState old) => Violations.Require(() => stateMachine.UpgradeState(old, level), $"{UpgradeName} throws");
+        TState Convert(TState old) => Violations.Require(() => stateMachine.Upgrade(old, level - 1, level), $"{UpgradeName} throws");
 
         return RequireSnapshot(Check(check => check.Change(state, Convert, UpgradeName)));
     }

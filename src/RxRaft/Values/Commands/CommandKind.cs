@@ -33,11 +33,13 @@ internal sealed class CommandKind<TState, TCommand, TResult>(RaftCommandAttribut
     : CommandKind<TState>(declaration, typeof(TCommand), typeof(TResult))
     where TCommand : ICommand<TState, TResult>
 {
+    private readonly string origin = $"{typeof(TCommand).Name}.Apply";
+
     public override (TState State, RaftResult Result) Apply(
         ICommandApplier<TState> applier, TState state, ICommand<TState> command, ApplyContext context)
     {
         var (next, result) = applier.Apply(state, (ICommand<TState, TResult>)command, context);
-        return (next, RaftResult.Create<TCommand, TResult>(result));
+        return (ReplicatedState.RequireNotErased(state, next, origin), RaftResult.Create<TCommand, TResult>(result));
     }
 
     public override ICommand<TState> Read(ref Utf8JsonReader reader, JsonSerializerOptions options) =>

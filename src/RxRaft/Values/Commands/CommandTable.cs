@@ -52,6 +52,8 @@ internal sealed class CommandTable<TState>
         var contracts = type.GetInterfaces()
             .Where(parent => ValueShape.IsOneOf(parent, typeof(ICommand<,>)) && parent.GenericTypeArguments[0] == typeof(TState));
         if (contracts.ToList() is not [var contract]) return $"{type.Name} needs exactly one type of result: implement {Contract} once";
+        if (LanguageTypes.IsFSharpUnion(type) || (type.BaseType is { } union && LanguageTypes.IsFSharpUnion(union)))
+            return $"{type.Name} is an F# union or one of its cases: make the command a record, which may contain the union";
         if (type.ContainsGenericParameters) return $"{type.Name} is generic: make it abstract, and derive a command for each type argument";
         if (type.GetCustomAttribute<RaftCommandAttribute>() is not { Name.Length: > 0 } declaration)
             return $"{type.Name} has no stored name: add [RaftCommand(\"{JsonNamingPolicy.KebabCaseLower.ConvertName(type.Name)}\")] to it";

@@ -19,8 +19,8 @@ public interface ICommand<TState, TResult> : ICommand<TState>
     /// <returns>The new state, and the result for the caller.</returns>
     /// <remarks>
     /// §2.1. Every node calls it on its own copy of the command, on the thread that applies commands. The leader also tries the command
-    /// of a timer in advance, on another thread. So it must depend only on the command and these arguments. If it throws, the state
-    /// stays as it was, and the caller gets a <see cref="CommandFailedException"/>.
+    /// of a timer in advance, on another thread. So it must depend only on the command and these arguments. If it throws or returns a null
+    /// state, the state stays as it was, and the caller gets a <see cref="CommandFailedException"/>.
     /// </remarks>
     (TState State, TResult Result) Apply(TState state, ApplyContext context);
 }

@@ -72,7 +72,8 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
 
     private static DataMember Create(FieldInfo field)
     {
-        var name = field.Name.StartsWith('<') ? field.Name[1..field.Name.LastIndexOf('>')] : field.Name.Trim('_');
+        // F# appends an @ to the name of a property.
+        var name = field.Name.StartsWith('<') ? field.Name[1..field.Name.LastIndexOf('>')] : field.Name.Trim('_', '@');
 
         // A native program keeps only the fields of these types, and must arrive at the same names.
         if (ValueShape.IsLibraryType(field.DeclaringType!) && name is [var first, .. var rest])

@@ -51,13 +51,17 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
             return items.Select(item => new DeclaredPart($"{Path}[]", item, Member: null, IsFixed: false));
         }
 
+        if (LanguageTypes.IsCSharpUnion(Type)) return LanguageTypes.GetUnionCases(Type).Select(CreateCase);
+
         var members = DataMember.FindAll(Type)
             .Where(member => !ValueShape.IsLibraryType(member.Field.DeclaringType!))
             .Select(member => new DeclaredPart($"{Path}.{member.Name}", member.Field.FieldType, member, IsFixed));
         var listed = Type.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).Select(listing => listing.DerivedType).ToArray();
-        var cases = listed.Length == 0 && Type.IsAbstract ? FindDerivedTypes(Type) : listed;
-        return members.Concat(cases.Select(type => new DeclaredPart($"({Path} as {type.Name})", type, Member: null, IsFixed: false)));
+        var cases = listed.Length == 0 && (Type.IsAbstract || LanguageTypes.IsFSharpUnion(Type)) ? FindDerivedTypes(Type) : listed;
+        return members.Concat(cases.Select(CreateCase));
     }
+
+    private DeclaredPart CreateCase(Type type) => new($"({Path} as {type.Name})", type, Member: null, IsFixed: false);
 
     /// <summary>Returns the types of an assembly that can be loaded.</summary>
     public static IEnumerable<Type> GetTypes(Assembly assembly)

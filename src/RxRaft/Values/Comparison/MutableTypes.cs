@@ -14,21 +14,35 @@ internal static class MutableTypes
     public static List<string> FindProblems(Type type, string path)
     {
         var problems = new List<string>();
+        var isFSharp = type.GenericTypeArguments.Prepend(type).Any(LanguageTypes.IsFSharp);
         foreach (var part in DeclaredPart.FindAll(type, path))
         {
             if (FindReplacement(part.Type) is { } replacement)
-                problems.Add($"{part.Path} has the type {GetName(part.Type)}: use {replacement}");
+                problems.Add($"{part.Path} has the type {GetName(part.Type)}: use {(isFSharp ? ToFSharp(replacement) : replacement)}");
 
             // A struct is copied whenever it is read from a read-only field or an immutable collection.
-            if (part.Member is { Field: { IsInitOnly: false, DeclaringType.IsValueType: false } } member)
-                problems.Add($"{part.Path} {DescribeAssignable(member)}");
+            if (part.Member is { Field: { IsInitOnly: false, DeclaringType.IsValueType: false } } member
+                && DescribeAssignable(member) is { } problem)
+                problems.Add($"{part.Path} {problem}");
         }
 
         return problems;
     }
 
-    private static string DescribeAssignable(DataMember member) => member switch
+    private static string ToFSharp(string replacement) => replacement switch
     {
+        "ImmutableArray" or "ImmutableList" => "a list",
+        "ImmutableDictionary" or "ImmutableSortedDictionary" => "a Map",
+        "ImmutableHashSet" or "ImmutableSortedSet" => "a Set",
+        _ => replacement,
+    };
+
+    private static string? DescribeAssignable(DataMember member) => member switch
+    {
+        // F# marks no field as read-only. Only in a record does the missing setter show that the field is not mutable.
+        _ when LanguageTypes.IsFSharpRecord(member.Field.DeclaringType!) =>
+            member.Property?.SetMethod is null ? null : "can be assigned: remove 'mutable' from it, or [<CLIMutable>] from its record",
+        _ when LanguageTypes.IsFSharp(member.Field.DeclaringType!) => "belongs to a class, whose fields may be mutable: use a record",
         { IsAutoProperty: true, Property.SetMethod: not null } => "has a setter: use init instead of set",
         { IsAutoProperty: false, Field.Name: ['<', ..] } => "is a captured parameter: use it to initialize a property, or use a record",
         _ => "can be assigned: make its field readonly, or mark it with [JsonIgnore] if it is a cache",
@@ -58,7 +72,7 @@ internal static class MutableTypes
             "StringBuilder" or "XDocument" or "XElement" => "string",
             "JsonNode" or "JsonObject" or "JsonArray" or "ExpandoObject" => "JsonElement",
             "Random" => "a seed, or put random values into the command",
-            "StrongBox" => "the value that it holds",
+            "StrongBox" or "FSharpRef" => "the value that it holds",
             "Builder" when type.IsNested => GetName(type.DeclaringType!),
             _ => IsMutableCollection(type, name) ? "ImmutableList" : null,
         };

@@ -26,13 +26,14 @@ internal static class ValueDifference
     public static bool AreDeclaredEqual<T>(T first, T second) =>
         EqualityComparer<T>.Default.Equals(first, second) && !MayContainFin(first is RaftResult typed ? typed.Value : first);
 
-    /// <summary>Says where and how a copy differs from its original, and what to write instead. They must differ.</summary>
-    /// <param name="remedy">The advice for a difference that is not caused by the kind of a collection.</param>
-    public static string DescribeLoss(object? original, object? copy, string path, string remedy)
+    /// <summary>Says where and how the copy of a state differs from its original, and what to write instead. They must differ.</summary>
+    public static string DescribeLoss(object? original, object? copy)
     {
-        (path, original, copy) = Locate(original, copy, path);
+        (var path, original, copy) = Locate(original, copy, "state");
         var (expected, actual) = (DescribeCollection(original), DescribeCollection(copy));
-        if (expected is null || actual is null || expected == actual) return $"{path} is read back with another value: {remedy}";
+        if (expected is null || actual is null || expected == actual)
+            return $"{path} is read back with another value: "
+                + "correct the serializer or, if that member is only a cache, leave it out in GetComparedValue";
 
         return expected.Comparer != actual.Comparer
             ? $"{path} has the comparer {expected.Comparer ?? "of its keys"}, which is not restored: use a key type that implements "

@@ -66,9 +66,9 @@ internal sealed class ValueShape
 
     public static bool IsInNamespace(Type type, string root) => type.Namespace?.Split('.')[0] == root;
 
-    /// <summary>Returns whether a type belongs to .NET or to LanguageExt.</summary>
-    public static bool IsLibraryType(Type type) =>
-        type.IsArray || IsInNamespace(type, nameof(System)) || IsInNamespace(type, nameof(LanguageExt));
+    /// <summary>Returns whether a type belongs to .NET, to F# or to LanguageExt.</summary>
+    public static bool IsLibraryType(Type type) => type.IsArray || IsInNamespace(type, nameof(System))
+        || IsInNamespace(type, nameof(LanguageExt)) || type.Namespace is "Microsoft.FSharp.Core" or "Microsoft.FSharp.Collections";
 
     public static bool IsOneOf(Type type, params Type[] definitions) =>
         type.IsGenericType && definitions.Contains(type.GetGenericTypeDefinition());

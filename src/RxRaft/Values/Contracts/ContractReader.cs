@@ -69,7 +69,8 @@ internal sealed class ContractReader
     private (ContractType Type, Func<IEnumerable<ContractPart>> ReadParts) Describe(JsonTypeInfo info, JsonNumberHandling? numbers)
     {
         var (type, converter) = (info.Type, info.Converter);
-        if (Nullable.GetUnderlyingType(type) is { } underlying) return DescribeNullable(underlying, numbers);
+        if ((Nullable.GetUnderlyingType(type) ?? LanguageTypes.FindOptionValue(type)) is { } underlying)
+            return DescribeNullable(underlying, numbers);
         if (type.IsEnum) return (new(ContractForm.Enum, "enum") { Declaration = type }, () => ReadEnumValues(info));
         if (info.Kind == JsonTypeInfoKind.Object)
             return (

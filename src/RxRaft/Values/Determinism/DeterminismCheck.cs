@@ -15,13 +15,21 @@ namespace RxRaft;
 internal sealed class DeterminismCheck<TState>(
     IStateMachine<TState> stateMachine, CheckDepth depth, Action<string> report, IHashTries? tries = null)
 {
-    private const string ClockAdvice = "Take times from ApplyContext.ElapsedTime, and put random values and new ids into the command";
+    private const string ClockAdvice =
+        "Use context.WallClock instead of the system clock, and put random values and new ids into the command";
+
     private const string ChangeInPlace = "changes the state that it gets. Return a copy instead";
 
     private static readonly ConcurrentDictionary<Type, bool> IsMutable = new();
 
+    /// <summary>The state that was restored last. The next command usually begins with it.</summary>
+    private (TState State, TState Copy, string? Problem)? lastRestored;
+
     /// <summary>The approximate number of values in the state for which a command was repeated last.</summary>
     public long LastValueCount { get; private set; }
+
+    /// <summary>Writes and reads states. A simulation passes one without its injected faults.</summary>
+    public ISerializer<TState> StateSerializer { get; init; } = stateMachine.StateSerializer;
 
     /// <summary>Applies a command, and checks that.</summary>
     public Execution Apply(TState state, ICommand<TState> command, ApplyContext context)
@@ -54,7 +62,7 @@ internal sealed class DeterminismCheck<TState>(
         if (Evaluate(() => ComputeDigest(state)) != before) report($"{method} {ChangeInPlace}");
         if (!before.MayRepeat) return changed;
 
-        var reordered = Evaluate(() => CreateRewriter(HashOrder.ReversedExceptInComparisons).Rewrite(Restore(state)))!;
+        var reordered = Evaluate(() => CreateRewriter(HashOrder.ReversedExceptInComparisons).Rewrite(Restore(state).Copy))!;
         var other = OtherCulture.Run(() => change(reordered));
         if (Evaluate(() => FindDifference(changed, CreateRewriter(HashOrder.Original).Rewrite(other))) is { } path)
             report($"{method} gives a different {path} at another node. It must not "
@@ -95,16 +103,16 @@ internal sealed class DeterminismCheck<TState>(
             return $"gives a different {orderedPath} when hash collections enumerate in another order, as they do in another process. "
                 + "Sort their items, or use a sorted collection; for strings, with StringComparer.Ordinal";
 
-        if (execution.Failure is null && ValueDigest.Inspect(GetComparedValue(execution.Output.State), "state") is (_, { } dependence, _))
-            return $"makes a state that no snapshot can have: {dependence}";
+        var restored = Restore(execution.Before).Copy;
+        var dependence = ValueDigest.Inspect(GetComparedValue(execution.After), "state").MachineDependence;
+        if ((dependence ?? Restore(execution.After).Problem) is { } problem) return $"makes a state that no snapshot can have: {problem}";
 
-        return RepeatOnAnotherMachine(execution, command, context);
+        return RepeatOnAnotherMachine(execution, restored, command, context);
     }
 
-    private string? RepeatOnAnotherMachine(Execution execution, ICommand<TState> command, ApplyContext context)
+    private string? RepeatOnAnotherMachine(Execution execution, TState restored, ICommand<TState> command, ApplyContext context)
     {
         // Both changes at once, because usually neither matters.
-        var restored = Restore(execution.Before);
         if (FindDifference(execution, OtherCulture.Run(() => ExecuteAgain(restored, command, context))) is null) return null;
 
         if (FindDifference(execution, ExecuteAgain(restored, command, context)) is { } path)
@@ -120,17 +128,26 @@ internal sealed class DeterminismCheck<TState>(
             : null;
     }
 
-    /// <returns>The state itself if the serializer loses a part of it. Nodes raise an alarm for that, and never restore it.</returns>
-    private TState Restore(TState state)
+    /// <summary>Returns a state as it is read from a snapshot. If that fails, it returns the state itself and the reason.</summary>
+    private (TState Copy, string? Problem) Restore(TState state)
+    {
+        if (lastRestored is not { } last || !SameValue.IsSameState(last.State, state) || stateMachine.AllowsMutableTypes)
+            lastRestored = last = WriteAndRead(state);
+        return (last.Copy, last.Problem);
+    }
+
+    private (TState State, TState Copy, string? Problem) WriteAndRead(TState state)
     {
         try
         {
-            var copy = stateMachine.StateSerializer.Deserialize(stateMachine.StateSerializer.ToBytes(state));
-            return FindDifference(state, copy) is null ? copy : state;
+            var copy = StateSerializer.Deserialize(StateSerializer.ToBytes(state));
+            return FindDifference(state, copy) is null
+                ? (state, copy, null)
+                : (state, state, ValueDifference.DescribeLoss(GetComparedValue(state), GetComparedValue(copy)));
         }
-        catch (Exception failure) when (!LocalFailures.IsLocal(failure))
+        catch (Exception failure) when (failure is not TypeNotKeptException && !LocalFailures.IsLocal(failure))
         {
-            return state;
+            return (state, state, failure.Message);
         }
     }
 

@@ -111,6 +111,8 @@ internal sealed class JsonContractCheck
 
             var isBuiltIn = contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
             if (isBuiltIn && Nullable.GetUnderlyingType(type) is { } underlying) CheckType(underlying, path);
+            else if (isBuiltIn && LanguageTypes.FindOptionValue(type) is { } value) CheckOption(value, path);
+            else if (isBuiltIn && FindUnsupportedUnion(type) is { } refusal) problems.Add($"{path} {refusal}");
             else if (contract.Kind == JsonTypeInfoKind.Object) CheckObject(contract, path);
             else if (contract.Kind != JsonTypeInfoKind.None) CheckCollection(contract, path);
             else if (isBuiltIn && FindUnsupported(type) is { } problem) problems.Add($"{path} {problem}");
@@ -136,6 +138,22 @@ internal sealed class JsonContractCheck
         : type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(MemberInfo)) ? "is code, not data: use a name or an enum"
         : null;
 
+    /// <remarks>System.Text.Json 11 writes no name for the case of a C# union. Version 10 cannot read either kind.</remarks>
+    private static string? FindUnsupportedUnion(Type type) =>
+        LanguageTypes.IsCSharpUnion(type)
+            ? $"is the union {type.Name}, whose case would be stored without a name, so another release could read it as another case: "
+                + "use an abstract or closed record, and list its cases with [JsonDerivedType]"
+        : LanguageTypes.IsFSharpUnion(type)
+            ? "is an F# union: add the package FSharp.SystemTextJson, "
+                + "and pass JsonFSharpOptions.Default().ToJsonSerializerOptions() to the constructor of RaftStateMachine"
+        : null;
+
+    private void CheckOption(Type value, string path)
+    {
+        hasUnprovenMembers |= !value.IsValueType;       // Some None and Some null are read back as None
+        CheckType(value, path);
+    }
+
     private void CheckCases(ICaseConverter union, string path)
     {
         foreach (var (name, type) in union.Cases) CheckType(type, $"({path} as {name})");
@@ -157,7 +175,8 @@ internal sealed class JsonContractCheck
             .Select(member => $"{path}.{member.Name} belongs to a collection, of which only the items are written: move it out{OrIgnore}"));
         if (contract.KeyType is { } key && options.GetTypeInfo(key) is var keyContract
             && (keyContract.Kind != JsonTypeInfoKind.None || LanguageExtConverters.Contains(keyContract.Converter)))
-            problems.Add($"{path} has keys of type {key.Name}, which cannot be JSON names: use an ImmutableDictionary");
+            problems.Add($"{path} has keys of type {key.Name}, which cannot be JSON names: "
+                + (LanguageTypes.IsFSharp(contract.Type) ? "use the package FSharp.SystemTextJson" : "use an ImmutableDictionary"));
         CheckItems(contract, contract.KeyType, contract.ElementType!, path);
     }
 

@@ -14,6 +14,8 @@ namespace RxRaft;
 /// </remarks>
 public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IRequestSerializer<T>
 {
+    private readonly bool isForState;
+
     /// <summary>Whether any value is compared with its copy. Null until the first one is written.</summary>
     private bool? readsBack;
 
@@ -23,7 +25,7 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IRequestSerial
 
     private SystemTextJsonSerializer(JsonSerializerOptions? options, bool isForState)
     {
-        Options = StateJson.Extend(StateJson.Freeze(options), isForState);
+        (Options, this.isForState) = (StateJson.Extend(StateJson.Freeze(options), isForState), isForState);
         if (isForState) readsBack = false;      // the node reads each snapshot back
     }
 
@@ -70,7 +72,16 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IRequestSerial
     {
         // Not disposed: Dispose flushes even after an exception, which may have come from the destination.
         var json = new Utf8JsonWriter(writer);
-        JsonSerializer.Serialize(json, value, Contract);
+        try
+        {
+            JsonSerializer.Serialize(json, value, Contract);
+        }
+        catch (Exception failure) when (isForState && failure is ArgumentException or NotSupportedException or SerializationLossException)
+        {
+            var path = UnwritableParts.Locate(value, Options, failure.GetType(), "state");
+            throw new SerializationLossException($"{path} cannot be written: {failure.Message}", failure);
+        }
+
         json.Flush();
     }
 

@@ -30,6 +30,25 @@ public sealed class DeterminismCheckTests
         Assert.Matches("different result.Fail.Message", Run(0, (state, _) => (state, FinFail<int>($"{Guid.NewGuid()}"))));
 
     [Fact]
+    public void Clock_gets_the_advice_to_use_the_wall_clock_of_the_context() =>
+        Assert.Contains("Use context.WallClock", Run(default(DateTime), (_, _) => (DateTime.UtcNow, 0)), StringComparison.Ordinal);
+
+    [Fact]
+    public void NaN_is_reported_with_its_member_also_in_the_last_command() => Assert.Matches(
+        """\("d"\) makes a state that no snapshot can have: state\[\].Value.Average cannot be written""",
+        Run(ImmutableDictionary<string, Rating>.Empty, (state, key) => (state.Add(key, new(key == "d" ? double.NaN : 1)), 0)));
+
+    [Fact]
+    public void Derived_type_that_is_not_listed_is_reported_with_its_member() => Assert.Matches(
+        """\("a"\) makes a state that no snapshot can have: state\[\] cannot be written: .* add \[JsonDerivedType""",
+        Run(ImmutableList<Rating>.Empty, (state, _) => (state.Add(new VerifiedRating(1)), 0)));
+
+    [Fact]
+    public void Member_that_is_read_back_differently_is_reported() => Assert.Matches(
+        """\("a"\) makes a state that no snapshot can have: state.rest is read back with another value""",
+        Run(new Rounded(), (_, _) => (Rounded.Create(15), 0)));
+
+    [Fact]
     public void Stack_trace_in_an_error_does_not_count()
     {
         static Fin<int> Parse() => Error.New(ExceptionDispatchInfo.SetRemoteStackTrace(new FormatException("no"), $"{Guid.NewGuid()}"));
@@ -194,6 +213,21 @@ public sealed class DeterminismCheckTests
     }
 
     private sealed record Order(Guid Id, DateTime Created);
+
+    private record Rating(double Average);
+
+    private sealed record VerifiedRating(double Average) : Rating(Average);
+
+    private sealed class Rounded
+    {
+        private int rest;
+
+        public int Tens { get; init; }
+
+        public static Rounded Create(int number) => new() { Tens = number / 10, rest = number % 10 };
+
+        public override string ToString() => $"{Tens}{rest}";
+    }
 
     private sealed record Waiters(HashMap<string, int> All, string First);
 

@@ -1,0 +1,15 @@
+namespace RxRaft.Testing;
+
+/// <summary>Helps to test commands without a cluster.</summary>
+public static class RaftStateMachineExtensions
+{
+    /// <summary>Returns the context that a new cluster with this state machine gives to a command.</summary>
+    /// <param name="stateMachine">Its <see cref="RaftStateMachine.MaxFeatureLevel"/> is the level of the context.</param>
+    /// <returns>Its wall clock is that of a new simulation: midnight UTC on 2025-01-01. Change any member by using <c>with</c>.</returns>
+    /// <exception cref="ArgumentNullException">The state machine is null.</exception>
+    public static ApplyContext CreateContext(this RaftStateMachine stateMachine)
+    {
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        return new() { FeatureLevel = stateMachine.MaxFeatureLevel, WallClock = VirtualTime.FirstDay, Term = new(1), Index = new(1) };
+    }
+}
