@@ -1,11 +1,13 @@
 using CliWrap;
+using RxRaft.Transport;
 
 namespace Orders;
 
 /// <summary>Runs three replicas and the projection on this machine. A deployed service does not need this file.</summary>
 /// <param name="Data">The directory of all files.</param>
 /// <param name="Port">Replica N serves HTTP at this port plus N, and Raft at this port plus 3 plus N.</param>
-internal sealed record LocalProcesses(string Data, int Port)
+/// <param name="Certificates">The directory that <c>rxraft certs</c> has filled; null to run without TLS.</param>
+internal sealed record LocalProcesses(string Data, int Port, string? Certificates = null)
 {
     private static readonly int[] Replicas = [1, 2, 3];
 
@@ -43,6 +45,22 @@ internal sealed record LocalProcesses(string Data, int Port)
         .. Replicas.Select(peer => $"--Raft:Peers:{peer}={GetRaftAddress(peer)}"),
         "--Logging:LogLevel:Default=Warning", "--Logging:Console:FormatterName=simple",
         "--Logging:Console:FormatterOptions:SingleLine=true",
+        .. GetTls($"node-{id}") is { } tls ? GetTlsSettings(tls) : [],
+    ];
+
+    /// <summary>Returns the files of one node or client; null without TLS.</summary>
+    public TlsOptions? GetTls(string name) => Certificates is null ? null : new()
+    {
+        CertificatePath = Path.Combine(Certificates, $"{name}.pem"),
+        PrivateKeyPath = Path.Combine(Certificates, $"{name}.key"),
+        CertificateAuthorityPath = Path.Combine(Certificates, "ca.pem"),
+    };
+
+    private static string[] GetTlsSettings(TlsOptions tls) =>
+    [
+        $"--Raft:Tls:CertificatePath={tls.CertificatePath}", $"--Raft:Tls:PrivateKeyPath={tls.PrivateKeyPath}",
+        $"--Raft:Tls:CertificateAuthorityPath={tls.CertificateAuthorityPath}",
+        "--Raft:Clients:projection:Read:0=main", "--Raft:Clients:support:IsOperator=true",
     ];
 
     private string GetUrl(int id) => $"http://127.0.0.1:{Port + id}";

@@ -12,7 +12,7 @@ internal static class OrderService
     private const int MaxItemLength = 100;
 
     /// <summary>Adds the node. The tests call this too, with another sender of mails.</summary>
-    public static void AddShop<TSender>(this IServiceCollection services, IConfiguration configuration)
+    public static RaftBuilder AddShop<TSender>(this IServiceCollection services, IConfiguration configuration)
         where TSender : class, IOutboxHandler<Mail> =>
         services.AddRaft(configuration.GetSection("Raft"))
             .AddStateMachine(new Shop(), shop => shop.AddOutbox<Mail, TSender>(
@@ -22,7 +22,8 @@ internal static class OrderService
     public static WebApplication Create(string[] args)
     {
         var builder = WebApplication.CreateBuilder(args);
-        builder.Services.AddShop<MailSender>(builder.Configuration);
+        var raft = builder.Services.AddShop<MailSender>(builder.Configuration);
+        if (builder.Configuration.GetSection("Raft:Tls").Exists()) raft.AddOperatorServer();
         builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("RxRaft").AddPrometheusExporter());
 
         // Only for a demo on this machine. The sample RxRaft.Samples.FeatureFlags shows how to authenticate operators.

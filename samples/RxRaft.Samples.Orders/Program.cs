@@ -1,7 +1,7 @@
 using Orders;
 
 var settings = new ConfigurationBuilder().AddCommandLine(args).Build();
-var local = new LocalProcesses(settings["Data"] ?? "data", settings.GetValue("Port", 5100));
+var local = new LocalProcesses(settings["Data"] ?? "data", settings.GetValue("Port", 5100), settings["Certificates"]);
 var replica = settings.GetValue<int?>("Replica");
 if (replica is null && settings["Projection"] is null) return await local.RunAllAsync(args);
 
@@ -17,7 +17,7 @@ if (settings["StopWithParent"] is not null)
 try
 {
     if (replica is { } id) await OrderService.Create([.. local.GetSettings(id), .. args]).RunAsync(stop.Token);
-    else await Projection.RunAsync(local.DatabaseFile, local.RaftAddresses, stop.Token);
+    else await Projection.RunAsync(local.DatabaseFile, local.RaftAddresses, local.GetTls("client-projection"), stop.Token);
 }
 catch (OperationCanceledException) when (stop.IsCancellationRequested)
 {

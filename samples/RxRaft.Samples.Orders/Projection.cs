@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using RxRaft;
+using RxRaft.Transport;
 
 namespace Orders;
 
@@ -23,10 +24,10 @@ internal sealed class Projection : IDisposable
 
     public FeedPosition? Position => Execute("SELECT position FROM feed") is string text ? FeedPosition.Parse(text) : null;
 
-    public static async Task RunAsync(string file, IReadOnlyList<string> addresses, CancellationToken stop)
+    public static async Task RunAsync(string file, IReadOnlyList<string> addresses, TlsOptions? tls, CancellationToken stop)
     {
         using var projection = new Projection(file);
-        await using var client = RaftClient.Connect(new() { Cluster = "orders", Addresses = [.. addresses] }, new Shop());
+        await using var client = RaftClient.Connect(new() { Cluster = "orders", Addresses = [.. addresses], Tls = tls }, new Shop());
         await projection.FollowAsync(after => client.GetClient<Book>().ReadFeedAsync(after, cancellationToken: stop));
     }
 

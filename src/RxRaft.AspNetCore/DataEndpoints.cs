@@ -23,8 +23,7 @@ internal sealed class DataEndpoints(RaftOperations operations, RaftSettings? set
 
     public async Task<IResult> GetState(string? stateMachine, HttpResponse response, CancellationToken aborted)
     {
-        var name = string.IsNullOrEmpty(stateMachine) ? Transport.ClientPermissions.Main : stateMachine;
-        var write = await operations.ReadStateAsync(name, aborted).ConfigureAwait(false);
+        var write = (await StateReader.CreateAsync(operations, stateMachine, aborted).ConfigureAwait(false)).CaptureState();
         RaftEndpoints.AbortWhenHostStops(response);
 
         // On a thread of its own, because a serializer cannot await a slow caller.

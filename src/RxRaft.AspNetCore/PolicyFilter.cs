@@ -1,3 +1,4 @@
+using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
@@ -33,6 +34,12 @@ internal sealed class PolicyFilter(string? name, AuthorizationPolicy? policy) : 
             .ConfigureAwait(false);
         return await new PolicyFilter(data[0].Policy ?? "of the status", combined).InvokeAsync(context, next).ConfigureAwait(false);
     }
+
+    /// <summary>Returns how long the credentials of a request stay valid. It is authorized only once, however long it lasts.</summary>
+    public static TimeSpan GetLifetime(HttpContext http, TimeProvider time) =>
+        http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Properties?.ExpiresUtc - time.GetUtcNow() is { } left
+            ? new(Math.Clamp(left.Ticks, 0, 30 * TimeSpan.TicksPerDay))     // timers cannot wait for more than 49 days
+            : Timeout.InfiniteTimeSpan;
 
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {

@@ -82,6 +82,7 @@ public static class RaftEndpointRouteBuilderExtensions
         var data = new DataEndpoints(operations, app.ServiceProvider.GetService<RaftSettings>());
         var dataPolicy = PolicyFilter.Create(app.ServiceProvider, options.DataPolicy);
         MapData(data, all, restricted, dataPolicy);
+        MapReads(new(operations), restricted);
         MapJobs(new(operations), all, restricted, dataPolicy);
         restricted.MapPut("members/{id}", endpoints.AddMember).Accepts<AddMemberRequest>(isOptional: true, "application/json", "*/*")
             .Describe("AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
@@ -268,6 +269,16 @@ public static class RaftEndpointRouteBuilderExtensions
         restricted.MapPut("jobs/{name}/skipped/{occurrence}", jobs.Skip)
             .Describe("SkipRaftJob", "Skips the current or the next occurrence of a job.", 400, 409, 504);
         restricted.MapDelete("jobs/{name}", jobs.Remove).Describe("RemoveRaftJob", "Removes a job that no process has any more.", 409, 504);
+    }
+
+    private static void MapReads(ReadEndpoints reads, RouteGroupBuilder restricted)
+    {
+        restricted.MapGet("feed", reads.GetFeed).WithName("GetRaftFeed")
+            .WithSummary("Lists the commands that this node retains, with their times and results, as one JSON object per line.")
+            .Produces<System.IO.Stream>(contentType: ReadEndpoints.JsonLines).ProducesProblem(400).ProducesProblem(409);
+        restricted.MapGet("query", reads.RunQuery).WithName("RunRaftQuery")
+            .WithSummary("Runs a named query. With follow=true, each change of its result is another line of JSON.")
+            .Produces<System.IO.Stream>(contentType: ReadEndpoints.JsonLines).ProducesProblem(400).ProducesProblem(409);
     }
 
     private static void MapData(DataEndpoints data, RouteGroupBuilder all, RouteGroupBuilder restricted, PolicyFilter dataPolicy)

@@ -43,6 +43,10 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
         return await SendAsync(request, maxWait, (response, _) => Task.FromResult(response), cancellationToken);
     }
 
+    /// <summary>Starts a download from any node. The caller reads and disposes the response.</summary>
+    public Task<HttpResponseMessage> DownloadAsync(string path, CancellationToken cancellationToken) =>
+        SendToAnyAsync(HttpMethod.Get, path, body: null, (response, _) => Task.FromResult(response), cancellationToken);
+
     public void Dispose() => http.Dispose();
 
     private async Task<T> SendToAnyAsync<T>(

@@ -26,6 +26,17 @@ internal static class CommandExtensions
     public static Option<string> CreateDataOption(string description = "Read the directory of a stopped node.", bool isRequired = false) =>
         new("--data") { HelpName = "directory", Description = description, Required = isRequired };
 
+    /// <summary>Creates the option that names a state machine.</summary>
+    public static Option<string> CreateStateMachineOption() =>
+        new("--state-machine") { HelpName = "name", Description = "Which state machine; by default main." };
+
+    /// <summary>Creates the option that selects lines by a text, for <see cref="Matches"/>.</summary>
+    public static Option<string> CreateSearchOption() =>
+        new("--search") { HelpName = "text", Description = "Show only the commands that contain this text, such as an id, in any case." };
+
+    /// <param name="search">Null for all lines.</param>
+    public static bool Matches(string line, string? search) => line.Contains(search ?? "", StringComparison.OrdinalIgnoreCase);
+
     /// <summary>Parses the id of a node: <c>2</c>, or <c>S2</c> as in the logs.</summary>
     public static NodeId ParseId(string text) =>
         ulong.TryParse(text is ['S' or 's', .. var rest] ? rest : text, NumberStyles.None, provider: null, out var id) && id > 0

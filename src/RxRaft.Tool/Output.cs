@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 
 namespace RxRaft.Tool;
@@ -13,7 +12,7 @@ internal sealed class Output(ParseResult input) : IDisposable
     private const string EraseLine = "\r\e[K";
 
     private static readonly JsonSerializerOptions Compact =
-        new(JsonSerializerOptions.Web) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };      // not for HTML
+        new(JsonSerializerOptions.Web) { Encoder = StoredText.Readable.Encoder, MaxDepth = StoredText.Readable.MaxDepth };
     private static readonly JsonSerializerOptions Indented = new(Compact) { WriteIndented = true };
 
     private readonly TextWriter output = input.InvocationConfiguration.Output, errors = input.InvocationConfiguration.Error;
@@ -25,10 +24,10 @@ internal sealed class Output(ParseResult input) : IDisposable
     public void Print(object value, params IEnumerable<string> lines) => Write(value, Indented, lines);
 
     /// <summary>Prints a value as JSON, with or without the option.</summary>
-    public void PrintJson(object value) => output.WriteLine(JsonSerializer.Serialize(value, Indented));
+    public void PrintJson(object? value) => output.WriteLine(JsonSerializer.Serialize(value, Indented));
 
     /// <summary>Prints one of many results. Its JSON is a single line.</summary>
-    public void PrintItem(object value, params IEnumerable<string> lines) => Write(value, Compact, lines);
+    public void PrintItem(object? value, params IEnumerable<string> lines) => Write(value, Compact, lines);
 
     /// <summary>Prints a line that has no place in JSON.</summary>
     public void PrintText(string line)
@@ -37,10 +36,13 @@ internal sealed class Output(ParseResult input) : IDisposable
     }
 
     /// <summary>Prints a line to the error stream, about something that does not end the command.</summary>
-    public void Warn(string text)
+    public void Warn(string text) => Inform($"Warning: {text}.");
+
+    /// <summary>Prints a line to the error stream, so that it is also seen if the result goes into a pipe.</summary>
+    public void Inform(string text)
     {
         EraseProgress();
-        errors.WriteLine($"Warning: {ToOneLine(text)}.");
+        errors.WriteLine(ToOneLine(text));
     }
 
     /// <summary>Shows how far long work has come: in place in a terminal, otherwise as a line every 2 s. Short work shows none.</summary>
@@ -75,7 +77,7 @@ internal sealed class Output(ParseResult input) : IDisposable
 
     public static string FormatSeconds(double seconds) => seconds < 1 ? $"{seconds * 1000:0.#}ms" : $"{seconds:0.#}s";
 
-    private void Write(object value, JsonSerializerOptions json, IEnumerable<string> lines)
+    private void Write(object? value, JsonSerializerOptions json, IEnumerable<string> lines)
     {
         EraseProgress();
         foreach (var line in isJson ? [JsonSerializer.Serialize(value, json)] : lines.Select(ToOneLine)) output.WriteLine(line);

@@ -9,7 +9,8 @@ internal static class Program
     private static Task<int> Main(string[] args) => RunAsync(args, Console.Out, Console.Error);
 
     /// <returns>An <see cref="ExitCode"/>.</returns>
-    public static async Task<int> RunAsync(string[] args, TextWriter output, TextWriter errors)
+    public static async Task<int> RunAsync(
+        string[] args, TextWriter output, TextWriter errors, CancellationToken cancellationToken = default)
     {
         var root = new Command("rxraft", "Operates a cluster of RxRaft nodes.\n\n" + ExitCodes.Help)
         {
@@ -34,6 +35,7 @@ internal static class Program
             ChangeCommands.CreateBootstrap(),
             CertsCommand.Create(),
             DataCommands.CreateTables(), DataCommands.CreateRevoke(), SettingsCommands.Create(), DataCommands.CreateState(),
+            ReadCommands.CreateQuery(), ReadCommands.CreateFeed(),
             JobCommands.Create(),
             new Option<bool>(Output.JsonOption) { Description = "Print JSON instead of text.", Recursive = true },
             new HelpOption("--help", "-h"),
@@ -47,7 +49,8 @@ internal static class Program
             var input = root.Parse(args is [] ? ["--help"] : args, new() { ResponseFileTokenReplacer = null });
             if (input.Errors.Count > 0) throw new ToolException(ExitCode.Usage, DescribeErrors(input, root));
 
-            return await input.InvokeAsync(new() { Output = output, Error = errors, EnableDefaultExceptionHandler = false });
+            return await input.InvokeAsync(
+                new() { Output = output, Error = errors, EnableDefaultExceptionHandler = false }, cancellationToken);
         }
         catch (Exception failure) when (ExitCodes.Find(failure) is { } code)
         {

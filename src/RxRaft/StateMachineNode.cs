@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Subjects;
 using System.Runtime.CompilerServices;
@@ -35,8 +34,13 @@ internal abstract class StateMachineNode(NodeRuntime runtime, string machineName
     /// <inheritdoc cref="LocalNodeView.DescribeDelay"/>
     public string DescribeDelay() => runtime.View.DescribeDelay();
 
-    /// <summary>Returns a function that serializes the state which the state machine has now.</summary>
-    public abstract Action<IBufferWriter<byte>> CaptureState();
+    public abstract T Accept<T>(IStateMachineNodeVisitor<T> visitor);
+}
+
+/// <summary>A function that needs the type of the state of a running state machine.</summary>
+internal interface IStateMachineNodeVisitor<out T>
+{
+    T Visit<TState>(StateMachineNode<TState> node);
 }
 
 /// <summary>Builds and holds what one state machine needs at one node: its applier, timers, feed, queries and client.</summary>
@@ -128,11 +132,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
     public Task ProposeInternalAsync(ICommand<TState> command, CancellationToken cancellationToken) =>
         internalProposer.Propose(command, null, static (_, _) => Unit.Default, onTimeout: null, cancellationToken);
 
-    public override Action<IBufferWriter<byte>> CaptureState()
-    {
-        var state = LatestState.State;
-        return writer => StateMachine.StateSerializer.Serialize(state, writer);
-    }
+    public override T Accept<T>(IStateMachineNodeVisitor<T> visitor) => visitor.Visit(this);
 
     private LocalChannel<TState> CreateChannel(ClientRequests requests) => new(
         Runtime.View, requests, Runtime.Options.IsDeterminismChecked ? new VerifiedCommands<TState>(Definition) : Definition,

@@ -2,7 +2,6 @@ using System.Collections.Generic;
 using System.Text.Json;
 using System.Threading;
 using System.Threading.Tasks;
-using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -20,9 +19,6 @@ internal sealed class FeedEndpoint<TState>(
     /// <summary>A node that is cut off sends no marks. The browser then reconnects, and a load balancer can choose another node.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(10);
 
-    /// <summary>Timers cannot wait for more than 49 days.</summary>
-    private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(30);
-
     private JsonSerializerOptions? json;
 
     public async Task ServeAsync(HttpContext http)
@@ -30,7 +26,7 @@ internal sealed class FeedEndpoint<TState>(
         var services = http.RequestServices;
 
         // The web server waits for open requests before the host stops, and authorizes each request only once.
-        using var expiry = new CancellationTokenSource(GetLifetime(http, time), time);
+        using var expiry = new CancellationTokenSource(PolicyFilter.GetLifetime(http, time), time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(
             http.RequestAborted, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping, expiry.Token);
         var events = new EventWriter(http.Response, json ??= CreateOptions(services));
@@ -62,11 +58,6 @@ internal sealed class FeedEndpoint<TState>(
 
     /// <summary>A command is written with its stored name, so that a browser can tell it from others.</summary>
     private static Type GetWrittenType(object data) => data is ICommand<TState> ? typeof(ICommand<TState>) : typeof(object);
-
-    private static TimeSpan GetLifetime(HttpContext http, TimeProvider time) =>
-        http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Properties?.ExpiresUtc - time.GetUtcNow() is { } left
-            ? new(Math.Clamp(left.Ticks, 0, MaxLifetime.Ticks))
-            : Timeout.InfiniteTimeSpan;
 
     /// <remarks>A browser keeps its URL when it reconnects, so the header counts first. Any other text leads to a reset.</remarks>
     private static FeedPosition? FindPosition(HttpRequest request) =>

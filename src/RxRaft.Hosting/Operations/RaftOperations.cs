@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Generic;
 using System.Linq;
 using System.Threading;
@@ -163,15 +162,17 @@ public sealed class RaftOperations
         return TableReports.Create(Node, maxRows);
     }
 
-    /// <summary>Returns a function that serializes the current state of a state machine.</summary>
-    internal async Task<Action<IBufferWriter<byte>>> ReadStateAsync(string name, CancellationToken cancellationToken)
+    /// <summary>Returns a state machine of this node, once it has applied all commands that completed before this call.</summary>
+    /// <param name="name">Null or empty for the main one.</param>
+    internal async Task<StateMachineNode> GetCurrentStateMachineAsync(string? name, CancellationToken cancellationToken)
     {
+        if (string.IsNullOrEmpty(name)) name = ClientPermissions.Main;
         var machines = (await GetNodeAsync(cancellationToken).ConfigureAwait(false)).Machines;
         var found = machines.All.FirstOrDefault(machine => machine.Name == name) ?? throw new RaftRequestException(
             RequestFailure.Rejected, $"{Node.Id} has no state machine '{Handshake.SanitizeForLog(name)}'. It has: "
             + string.Join(", ", machines.All.Select(machine => machine.Name).DefaultIfEmpty("none")));
         await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
-        return machines.Find(found.ProtocolName)!.CaptureState();
+        return machines.Find(found.ProtocolName)!;
     }
 
     /// <param name="advice">What to do if the outcome is unknown.</param>

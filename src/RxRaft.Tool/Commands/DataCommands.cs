@@ -42,7 +42,7 @@ internal static class DataCommands
 
     public static Command CreateState()
     {
-        var machine = new Option<string>("--state-machine") { HelpName = "name", Description = "Which one; by default main." };
+        var machine = CommandExtensions.CreateStateMachineOption();
         return new Command("state", "Print the current state of a state machine: as JSON if it is JSON, otherwise in Base64.") { machine }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {

@@ -43,6 +43,9 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
         size += commandSize;
     }
 
+    /// <summary>Returns the index of the command before the latest ones; null if the ring has no more than these.</summary>
+    public LogIndex? FindBefore(int latestCount) => latestCount < Count ? GetSlot(Count - latestCount - 1).Index : null;
+
     public void Clear()
     {
         while (Count > 0) RemoveFirst();

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Threading;
+using System.Threading.Tasks;
 
 namespace RxRaft;
 
@@ -79,6 +80,15 @@ internal sealed class FeedCursor<TState> : IDisposable
         waiter = action;
         if (waitsForIndex) index!.Wait(seenIndexVersion, action);
         else feed.Signal.Wait(seenVersion, action);
+    }
+
+    /// <summary>Like <see cref="Wait"/>. The task also completes, without an error, when the token is cancelled.</summary>
+    public async Task WaitAsync(CancellationToken cancellationToken)
+    {
+        var readable = new TaskCompletionSource();
+        using var cancellation = cancellationToken.UnsafeRegister(_ => readable.TrySetResult(), state: null);
+        Wait(() => readable.TrySetResult());
+        await readable.Task.ContinueInline();
     }
 
     public void Dispose()

@@ -48,6 +48,16 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
 
     private LogIndex Floor => LogIndex.Max(restoredAt, commands.LastRemoved);
 
+    /// <summary>Returns the entry after which the window has its latest commands, but at most this number.</summary>
+    public LogPosition FindStart(int commandCount)
+    {
+        lock (gate)
+        {
+            var index = commands.FindBefore(commandCount) ?? Floor;
+            return new(GetTerm(index), index);
+        }
+    }
+
     /// <summary>Returns the stream of states. The first call creates it, so a node without observers does not fill it.</summary>
     public StateStream<(LogIndex Index, TState State)> GetStates(ObserverScheduler observers)
     {

@@ -4,7 +4,6 @@ using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using System.Threading;
-using System.Threading.Tasks;
 
 namespace RxRaft;
 
@@ -56,10 +55,7 @@ internal sealed class LocalSubscription<TState> : IDisposable
             if (subscription.reader.Cursor.End is { Value: { } reason }) ExceptionDispatchInfo.Throw(reason);
             if (subscription.reader.Cursor.End is not null) yield break;
 
-            var readable = new TaskCompletionSource();
-            using var cancellation = cancellationToken.UnsafeRegister(_ => readable.TrySetResult(), state: null);
-            subscription.reader.Cursor.Wait(() => readable.TrySetResult());
-            await readable.Task.ContinueInline();
+            await subscription.reader.Cursor.WaitAsync(cancellationToken).ContinueInline();
         }
     }
 

@@ -81,6 +81,9 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
     public Either<Rejected, Action<object?, IBufferWriter<byte>>> BindQuery(QueryCall call) =>
         Bind(call, (query, argument) => query.BindWriter(argument, Serializers));
 
+    /// <summary>Says why a query cannot be called with an argument; null if it can.</summary>
+    public string? FindProblem(QueryCall call) => (BindQuery(call).Case as Rejected)?.Reason;
+
     /// <summary>Reads an argument. If a function of the filter fails later, it throws a <see cref="RaftRequestException"/>.</summary>
     public Either<Rejected, BoundFilter<TState>> BindFilter(QueryCall call) => Bind(call, (query, argument) =>
     {

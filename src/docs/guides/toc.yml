@@ -28,6 +28,8 @@
   href: many-observers.md
 - name: Feed
   href: feed.md
+- name: History
+  href: history.md
 - name: Remote clients
   href: clients.md
 - name: Locks

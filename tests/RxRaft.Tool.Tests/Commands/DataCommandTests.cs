@@ -132,7 +132,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     }
 
     [Theory]
-    [InlineData("state")]
+    [InlineData("state"), InlineData("feed"), InlineData("query total")]
     [InlineData("tables")]
     [InlineData("jobs"), InlineData("jobs history report"), InlineData("jobs run report"), InlineData("jobs pause report")]
     [InlineData("jobs resume report"), InlineData("jobs skip report 2027-01-01"), InlineData("jobs remove report")]

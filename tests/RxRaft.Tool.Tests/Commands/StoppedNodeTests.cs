@@ -33,6 +33,18 @@ public sealed class StoppedNodeTests(SingleReplica fixture) : IClassFixture<Sing
         (await Run("log", "--data", data, "--from", "1000")).Fails(ExitCode.Usage, "has entries 1 to");
     }
 
+    [Fact]
+    public async Task Log_of_a_backup_can_be_searched_and_has_the_times_of_commands()
+    {
+        (await Run("backup", scratch, "--data", data)).Succeeds();
+
+        var row = JsonNode.Parse(Assert.Single((await Run("log", "--backup", scratch, "--search", "\"B\"", "--json")).Lines))!;
+
+        Assert.Equal("""{"set":{"Name":"b","IsOn":true}}""", (string?)row["content"]);
+        Assert.InRange((DateTimeOffset)row["time"]!, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow);
+        (await Run("log", "--backup", scratch, "--data", data)).Fails(ExitCode.Usage, "either --data or --backup");
+    }
+
     [Theory]
     [InlineData("status")]
     [InlineData("members")]
