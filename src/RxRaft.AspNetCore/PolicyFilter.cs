@@ -15,6 +15,9 @@ namespace RxRaft.AspNetCore;
 /// </remarks>
 internal sealed class PolicyFilter(string? name, AuthorizationPolicy? policy) : IEndpointFilter
 {
+    /// <summary>Timers cannot wait for more than 49 days.</summary>
+    private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(30);
+
     /// <exception cref="InvalidOperationException">There is no policy with this name.</exception>
     public static PolicyFilter Create(IServiceProvider services, string? name) => new(name, name is null
         ? null
@@ -38,7 +41,7 @@ internal sealed class PolicyFilter(string? name, AuthorizationPolicy? policy) : 
     /// <summary>Returns how long the credentials of a request stay valid. It is authorized only once, however long it lasts.</summary>
     public static TimeSpan GetLifetime(HttpContext http, TimeProvider time) =>
         http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Properties?.ExpiresUtc - time.GetUtcNow() is { } left
-            ? new(Math.Clamp(left.Ticks, 0, 30 * TimeSpan.TicksPerDay))     // timers cannot wait for more than 49 days
+            ? new(Math.Clamp(left.Ticks, 0, MaxLifetime.Ticks))
             : Timeout.InfiniteTimeSpan;
 
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)

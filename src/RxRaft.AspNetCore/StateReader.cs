@@ -94,7 +94,7 @@ internal sealed class StateReader<TState>(StateMachineNode<TState> node) : State
         var start = after ?? FindStart(count);
         if (after is null) yield return CreateNote(start, DescribeHistory());
 
-        var followsCommand = after is not null;     // the first entry of a cluster also counts as a migration
+        var isAfterCommand = after is not null;     // the first entry of a cluster also counts as a migration
         while (true)
         {
             using var reader = new FeedReader<TState>(feed, start, filter: null);
@@ -113,12 +113,12 @@ internal sealed class StateReader<TState>(StateMachineNode<TState> node) : State
                     // A reset skips all commands up to its state, but the window still has the latest of them.
                     hasGap = cause != ResetCause.Upgrade;
                     start = hasGap ? FindStart(int.MaxValue) : page.Position;
-                    if (hasGap || followsCommand) yield return CreateNote(start, DescribeReset(cause, start.Index));
+                    if (hasGap || isAfterCommand) yield return CreateNote(start, DescribeReset(cause, start.Index));
                 }
                 else if (reader.HasCommand && reader.PeekCommand() is var (position, command))
                 {
                     reader.TakeCommand();
-                    followsCommand = true;
+                    isAfterCommand = true;
                     yield return Describe(position, command);
                 }
             }
@@ -130,7 +130,8 @@ internal sealed class StateReader<TState>(StateMachineNode<TState> node) : State
     private static string DescribeReset(ResetCause cause, LogIndex index) => cause switch
     {
         ResetCause.Upgrade => $"A migration or a restore has changed the state at entry {index.Value}.",
-        ResetCause.TooOld => $"Commands are missing here, because the node has dropped them. It continues after entry {index.Value}.",
+        ResetCause.TooOld =>
+            $"Commands are missing here, because the node no longer retains them. The feed continues after entry {index.Value}.",
         _ => $"The cluster was restored or re-created. Its retained history begins after entry {index.Value}.",
     };
 
@@ -165,7 +166,7 @@ internal sealed class StateReader<TState>(StateMachineNode<TState> node) : State
         return line;
     }
 
-    /// <summary>The bytes of another serializer get the value's own text beside them, so that a search can find it.</summary>
+    /// <summary>Returns JSON as it is. For another format, returns Base64 and the value's own text, which a search can match.</summary>
     private static JsonNode? ToJson(ReadOnlyMemory<byte> bytes, Func<object?> getValue) => StoredText.TryParse(bytes.Span, out var json)
         ? json
         : new JsonObject { ["text"] = $"{getValue()}", ["base64"] = Convert.ToBase64String(bytes.Span) };

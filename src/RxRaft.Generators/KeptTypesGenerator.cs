@@ -101,7 +101,7 @@ internal sealed class KeptTypesGenerator : IIncrementalGenerator
 
     /// <summary>Returns the state of each state machine, each command, and all that a JSON context lists.</summary>
     private static IEnumerable<ITypeSymbol> FindRoots(Compilation compilation) => GetOwnTypes(compilation).SelectMany(type =>
-        TypeGraph.GetParents(type).Where(parent => parent is { MetadataName: "RaftStateMachine`1", ContainingNamespace.Name: "RxRaft" })
+        TypeGraph.GetParents(type).Where(TypeGraph.IsStateMachineBase)
             .SelectMany(machine => machine.TypeArguments.Concat(FindComparedTypes(type, compilation)))
             .Concat(ValueParts.GetCommandContracts(type).Select(_ => type))
             .Concat(TypeGraph.GetListedTypes(type, Listing)));

@@ -43,7 +43,18 @@ internal static class TypeGraph
         foreach (var parent in type.AllInterfaces) yield return parent;
     }
 
-    /// <summary>Whether a type belongs to .NET or LanguageExt. <c>ValueShape.IsLibraryType</c> has the same rule.</summary>
+    /// <summary>Returns a type, its base types and its interfaces.</summary>
+    public static IEnumerable<INamedTypeSymbol> GetSelfAndParents(INamedTypeSymbol type) => GetParents(type).Prepend(type);
+
+    /// <summary>Whether a type is a <c>RaftStateMachine&lt;TState&gt;</c> itself, and not a class that derives from it.</summary>
+    public static bool IsStateMachineBase(INamedTypeSymbol type) =>
+        type is { MetadataName: "RaftStateMachine`1", ContainingNamespace.Name: "RxRaft" };
+
+    /// <summary>Whether a type is an <c>ICommand&lt;TState, TResult&gt;</c> itself, and not a command that implements it.</summary>
+    public static bool IsCommandInterface(INamedTypeSymbol type) =>
+        type is { MetadataName: "ICommand`2", ContainingNamespace.Name: "RxRaft" };
+
+    /// <summary>Whether a type belongs to .NET or LanguageExt. <c>ValueShape.IsLibraryType</c> also counts the types of F#.</summary>
     public static bool IsLibraryType(ITypeSymbol type) => TypeNames.GetNamespaces(type).FirstOrDefault() is "System" or "LanguageExt";
 
     /// <summary>Returns the types that the attributes of one class name in their first argument.</summary>

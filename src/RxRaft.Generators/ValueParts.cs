@@ -14,7 +14,7 @@ internal sealed class ValueParts(Compilation compilation)
 
     /// <summary>Returns each <c>ICommand&lt;TState, TResult&gt;</c> of a type that can have instances.</summary>
     public static IEnumerable<INamedTypeSymbol> GetCommandContracts(INamedTypeSymbol type) => type.AllInterfaces
-        .Where(parent => !type.IsAbstract && parent is { MetadataName: "ICommand`2", ContainingNamespace.Name: "RxRaft" });
+        .Where(parent => !type.IsAbstract && TypeGraph.IsCommandInterface(parent));
 
     public IEnumerable<ITypeSymbol> Find(INamedTypeSymbol type)
     {

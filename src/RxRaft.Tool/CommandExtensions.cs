@@ -32,7 +32,7 @@ internal static class CommandExtensions
 
     /// <summary>Creates the option that selects lines by a text, for <see cref="Matches"/>.</summary>
     public static Option<string> CreateSearchOption() =>
-        new("--search") { HelpName = "text", Description = "Show only the commands that contain this text, such as an id, in any case." };
+        new("--search") { HelpName = "text", Description = "Show only the commands that contain this text, such as an id. The search is case-insensitive." };
 
     /// <param name="search">Null for all lines.</param>
     public static bool Matches(string line, string? search) => line.Contains(search ?? "", StringComparison.OrdinalIgnoreCase);

@@ -139,12 +139,12 @@ internal static class ReplicatedState
         return state;
     }
 
-    /// <summary>Returns the next state. Null is a <c>default</c> in some branch, unless the state was null before.</summary>
+    /// <summary>Returns the next state, unless it has become null. That usually means that a branch returns <c>default</c>.</summary>
     /// <param name="origin">The name of the method that has returned it.</param>
     /// <exception cref="InvalidOperationException">The state would be erased.</exception>
     internal static TState RequireNotErased<TState>(TState state, TState next, string origin) => next is null && state is not null
-        ? throw new InvalidOperationException($"{origin} has returned a null state, which would erase all data. Return the state that "
-            + "it got if nothing changes. If the state may become empty, wrap it in a record")
+        ? throw new InvalidOperationException($"{origin} has returned a null state, which would erase all data. If nothing changes, "
+            + "return the unchanged state. If the state may become empty, wrap it in a record")
         : next;
 
     private static void AdvanceClocks<TState, TResult>(ReplicatedStateBuilder<TState, TResult> builder, Payload payload)

@@ -66,7 +66,7 @@ internal sealed class CallGraph
         var path = new CallPath(entry);
         foreach (var body in entry.Function is { } function ? [function] : code.GetBodies(entry.Member!)) Enqueue(body, path);
         if (entry.Member is IPropertySymbol property)
-            foreach (var value in SharedState.FindInitialValues(code, property)) Enqueue(value, path);
+            foreach (var value in SharedStateAnalysis.FindInitialValues(code, property)) Enqueue(value, path);
         if (entry.Member is IMethodSymbol { MethodKind: MethodKind.Constructor } constructor)
             foreach (var (_, initializer) in FindInitializers(constructor, overwritten: [])) Enqueue(initializer, path);
     }
@@ -101,7 +101,7 @@ internal sealed class CallGraph
             if (method is not null) Call(method, receiver, operation, path);
 
         if (member is IFieldSymbol or IPropertySymbol && code.Declares(member) && IsOutsideState(member))
-            foreach (var value in SharedState.FindInitialValues(code, member)) Enqueue(value, path.Add(operation.Syntax, member));
+            foreach (var value in SharedStateAnalysis.FindInitialValues(code, member)) Enqueue(value, path.Add(operation.Syntax, member));
     }
 
     /// <summary>The first value of such a member matters only if some code reads it.</summary>
@@ -137,7 +137,7 @@ internal sealed class CallGraph
         };
 
         static IEnumerable<(IMethodSymbol?, ITypeSymbol?)> FindByName(IOperation value, string name) =>
-            value.WithoutConversions().Type is not INamedTypeSymbol type ? [] : TypeGraph.GetParents(type).Prepend(type)
+            value.WithoutConversions().Type is not INamedTypeSymbol type ? [] : TypeGraph.GetSelfAndParents(type)
                 .SelectMany(parent => parent.GetMembers(name)).OfType<IMethodSymbol>().Where(method => method.Parameters.IsEmpty)
                 .Take(1).Select(method => ((IMethodSymbol?)method, (ITypeSymbol?)type));
     }
@@ -168,7 +168,7 @@ internal sealed class CallGraph
     private void Dispatch(IMethodSymbol method, ITypeSymbol receiver, INamedTypeSymbol type, IOperation site, CallPath path)
     {
         // An IHandler<Pay> is never an IHandler<Ship>.
-        var isCompatible = TypeGraph.GetParents(type).Prepend(type).Where(receiver.IsSame).Any(parent => parent.TypeArguments
+        var isCompatible = TypeGraph.GetSelfAndParents(type).Where(receiver.IsSame).Any(parent => parent.TypeArguments
             .Zip(((INamedTypeSymbol)receiver).TypeArguments, (own, wanted) => own.IsSame(wanted) || IsOpen(own) || IsOpen(wanted))
             .All(isEqual => isEqual));
         if (isCompatible && SourceCode.FindImplementation(type, method) is { } implementation) AddCall(implementation, site, path);

@@ -17,7 +17,7 @@ internal sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         context.ConfigureGeneratedCodeAnalysis(GeneratedCodeAnalysisFlags.None);
         context.RegisterCompilationStartAction(start =>
         {
-            if (start.Compilation.AssemblyName == "RxRaft") return;     // its state machines are the checks around those of users
+            if (start.Compilation.AssemblyName == "RxRaft") return;     // its own state machines only wrap those of users
 
             // Each file reports its own warnings, because editors show those of a whole compilation only after a build.
             var gate = new object();
@@ -36,12 +36,14 @@ internal sealed class DeterminismAnalyzer : DiagnosticAnalyzer
     {
         var code = new SourceCode(compilation, cancellation);
         var graph = new CallGraph(code, new EntryPoints(code, options.AnalyzerConfigOptionsProvider));
-        var (logging, shared, order) = (new Logging(code), new SharedState(code, graph), new HashOrder(code, graph));
+        var logging = new Logging(code);
+        var shared = new SharedStateAnalysis(code, graph);
+        var order = new HashOrderAnalysis(code, graph);
         var reported = new HashSet<(SyntaxNode, Hazard)>();
         foreach (var (operation, path) in graph.Reached)
         {
             var hazard = LibraryHazards.Find(operation, graph)
-                ?? (shared.CanChange(operation) ? Hazard.SharedState : order.Matters(operation) ? Hazard.HashOrder : null);
+                ?? (shared.ReadsMutableData(operation) ? Hazard.SharedState : order.Matters(operation) ? Hazard.HashOrder : null);
             if (hazard is null || (!hazard.HasSideEffects && logging.IsOnlyLogged(operation))) continue;
 
             // Generated code has caches of its own. It is reported at its caller, where a user can change or suppress something.

@@ -33,7 +33,7 @@ internal sealed class EntryPoints(SourceCode code, AnalyzerConfigOptionsProvider
     private const string DomainOption = "rxraft_deterministic";
 
     public IEnumerable<INamedTypeSymbol> StateMachines =>
-        code.Types.Where(type => TypeGraph.GetParents(type).Any(parent => IsOfRxRaft(parent, "RaftStateMachine`1")));
+        code.Types.Where(type => TypeGraph.GetParents(type).Any(TypeGraph.IsStateMachineBase));
 
     public IEnumerable<INamedTypeSymbol> Commands => code.Types.Where(type => GetContracts(type).Any());
 
@@ -41,10 +41,8 @@ internal sealed class EntryPoints(SourceCode code, AnalyzerConfigOptionsProvider
     public IEnumerable<EntryPoint> FindAll() =>
         FindInCommands().Concat(FindInStateMachines()).OrderBy(entry => !entry.HasContext).Concat(FindQueries()).Concat(FindInDomain());
 
-    private static bool IsOfRxRaft(INamedTypeSymbol type, string name) => type.MetadataName == name && type.GetNamespace() == "RxRaft";
-
     private static IEnumerable<INamedTypeSymbol> GetContracts(INamedTypeSymbol type) =>
-        type.AllInterfaces.Where(parent => IsOfRxRaft(parent, "ICommand`2"));
+        type.AllInterfaces.Where(TypeGraph.IsCommandInterface);
 
     private static EntryPoint Create(ISymbol member) => new($"'{CallPath.GetName(member)}'", member.OriginalDefinition);
 
@@ -64,7 +62,7 @@ internal sealed class EntryPoints(SourceCode code, AnalyzerConfigOptionsProvider
         where member is not null
         select Create(member);
 
-    /// <remarks>Asking the compiler is slow, so it is only asked in files that name the type.</remarks>
+    /// <remarks>Semantic analysis is slow, so only files that name one of these types are searched.</remarks>
     private IEnumerable<EntryPoint> FindQueries() =>
         from file in code.FindNames("RaftQuery").Concat(code.FindNames("FeedFilter")).Select(name => name.SyntaxTree).Distinct()
         from list in file.GetRoot().DescendantNodes().OfType<ArgumentListSyntax>()

@@ -3,8 +3,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace RxRaft.Generators;
 
 /// <summary>Follows the items of a hash collection through LINQ, variables and calls, to see whether their order is used.</summary>
-/// <remarks>Where that cannot be decided, it assumes that the code is right. Simulations reverse the order, and find the rest.</remarks>
-internal sealed class HashOrder(SourceCode code, CallGraph graph)
+/// <remarks>Where that cannot be decided, there is no warning. Simulations reverse the collections in a state, and find more.</remarks>
+internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
 {
     private readonly HashSet<IOperation> visited = [];
 
@@ -24,6 +24,8 @@ internal sealed class HashOrder(SourceCode code, CallGraph graph)
     public static bool IsSequence(ITypeSymbol? type) => type is { SpecialType: not SpecialType.System_String }
         && (type.Name is "IEnumerable" or "Span" or "ReadOnlySpan" || type.AllInterfaces.Any(parent => parent.Name == "IEnumerable"));
 
+    public static bool IsOrdered(ITypeSymbol? type) => IsSequence(type) && !IsKeyed(type);
+
     public static bool IsFloatingPoint(ITypeSymbol? type) => type?.SpecialType is SpecialType.System_Double or SpecialType.System_Single;
 
     /// <summary>Whether an operation is a hash collection that is enumerated, in a way that lets the order reach an outcome.</summary>
@@ -32,13 +34,13 @@ internal sealed class HashOrder(SourceCode code, CallGraph graph)
         var enumerates = collection.Parent switch
         {
             IForEachLoopOperation or ISpreadOperation => true,
-            IConversionOperation conversion => IsSequence(conversion.Type) && !IsKeyed(conversion.Type),
+            IConversionOperation conversion => IsOrdered(conversion.Type),
             var user => (user is IArgumentOperation ? user.Parent : user)?.GetMember() is { } member && !code.Declares(member)
                 && member.Name is "Keys" or "Values" or "Pairs" or "AsEnumerable" or "ToSeq" or "ToArray" or "ToList" or "Fold",
         };
         if (!enumerates || !IsHashCollection(collection.Type)) return false;
 
-        // These classes of .NET keep the order in which a table was written.
+        // A static Dictionary or HashSet that is filled once enumerates its items in insertion order.
         if (collection.WithoutConversions().GetMember() is { IsStatic: true, Kind: SymbolKind.Field or SymbolKind.Property }
             && collection.Type.IsIn("System.Collections.Generic")) return false;
 
@@ -96,7 +98,7 @@ internal sealed class HashOrder(SourceCode code, CallGraph graph)
         if (code.FindParameter(argument) is not { } parameter)
             return call is IObjectCreationOperation && !TypeGraph.IsLibraryType(call.Type!) ? isCopy : IsUsedByLibrary(call);
 
-        if (parameter.ContainingType.IsRecord && Operations.IsPrimaryConstructor((IMethodSymbol)parameter.ContainingSymbol))
+        if (parameter.ContainingType.IsRecord && ((IMethodSymbol)parameter.ContainingSymbol).IsPrimaryConstructor())
             return isCopy && !IsKeyed(parameter.Type);
 
         callers.Push(call);
@@ -161,8 +163,6 @@ internal sealed class HashOrder(SourceCode code, CallGraph graph)
     /// <summary>Returns the next call in a chain, but not one of <c>Select</c>.</summary>
     private static IOperation? GetNextCall(IOperation call) => call.Ancestors().FirstOrDefault(user =>
         user is not (IArgumentOperation or IConversionOperation or ITranslatedQueryOperation) && user.GetMember()?.Name != "Select");
-
-    private static bool IsOrdered(ITypeSymbol? type) => IsSequence(type) && !IsKeyed(type);
 
     private static ITypeSymbol? GetSummedType(IMethodSymbol method) =>
         (method.Parameters.LastOrDefault()?.Type as INamedTypeSymbol)?.TypeArguments.LastOrDefault();

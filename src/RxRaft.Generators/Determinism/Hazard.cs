@@ -18,7 +18,7 @@ internal sealed class Hazard(int number, string title, string remedy, string? re
 
     public static readonly Hazard NewId = new(
         103, "A state machine creates a new id",
-        "Let the caller put the id into the command, or count ids in the state", FromArgumentOrState);
+        "Let the caller put the id into the command, or keep a counter in the state", FromArgumentOrState);
 
     public static readonly Hazard InputOutput = new(
         104, "A state machine does I/O or calls a service",
@@ -32,7 +32,7 @@ internal sealed class Hazard(int number, string title, string remedy, string? re
         106, "A state machine uses threads or tasks", "Compute on the calling thread, and use an outbox or a timer for later work");
 
     public static readonly Hazard TimeZone = new(
-        107, "A state machine depends on a time zone of the machine", "Compute in UTC, or let the caller pass the offset");
+        107, "A state machine depends on the local time zone", "Compute in UTC, or let the caller pass the offset");
 
     public static readonly Hazard HashCode = new(
         108, "A state machine uses a hash code that differs between processes",
@@ -40,7 +40,7 @@ internal sealed class Hazard(int number, string title, string remedy, string? re
 
     public static readonly Hazard SharedState = new(
         109, "A state machine uses data outside its state that can change",
-        "It can change, and is not replicated: move it into the state, or make it immutable");
+        "This data can change, and is not replicated. Move it into the state, or make it immutable");
 
     public static readonly Hazard HashOrder = new(
         110, "The outcome of a state machine depends on the order of a hash collection",

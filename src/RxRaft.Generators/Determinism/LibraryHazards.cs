@@ -89,7 +89,7 @@ internal static class LibraryHazards
 
     private static Hazard? FindByType(ITypeSymbol type)
     {
-        var types = type is INamedTypeSymbol named ? TypeGraph.GetParents(named).Prepend(named).ToList() : [];
+        var types = type is INamedTypeSymbol named ? TypeGraph.GetSelfAndParents(named).ToList() : [];
         return types.Exists(parent => parent.IsIn(Services)) ? Hazard.InputOutput
             : types.Exists(parent => parent.IsIn(Environment)) ? Hazard.Environment
             : types.Exists(parent => parent.IsIn(Concurrency)) ? Hazard.Concurrency

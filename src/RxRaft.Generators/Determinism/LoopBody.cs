@@ -72,7 +72,7 @@ internal sealed class LoopBody(SourceCode code, CallGraph graph, IOperation body
 
         var isSum = write is ICompoundAssignmentOperation or IIncrementOrDecrementOperation
             or ISimpleAssignmentOperation { Value: IBinaryOperation };
-        if (isSum && (HashOrder.IsFloatingPoint(variable.Type) || variable.Type.SpecialType == SpecialType.System_String))
+        if (isSum && (HashOrderAnalysis.IsFloatingPoint(variable.Type) || variable.Type.SpecialType == SpecialType.System_String))
             return IsPerItem(write);
 
         // A counter that numbers the items, or an amount that they use up.
@@ -115,7 +115,7 @@ internal sealed class LoopBody(SourceCode code, CallGraph graph, IOperation body
             TargetMethod.Name: "Add" or "AddRange" or "AddLast" or "Insert" or "Enqueue" or "Push" or "Append" or "AppendLine" or "Prepend",
         } call
         && call.GetReceiver() is { Type: { } type } list && !code.Declares(type) && list.GetMember() is { IsStatic: false }
-        && (type.Name is "StringBuilder" or "Outbox" || (HashOrder.IsSequence(type) && !HashOrder.IsKeyed(type)))
+        && (type.Name is "StringBuilder" or "Outbox" || HashOrderAnalysis.IsOrdered(type))
         && !IsPerItem(list) && call.Arguments.Any(argument => IsPerItem(argument.Value))
             ? list
             : null;

@@ -3,8 +3,8 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RxRaft.Generators;
 
-/// <summary>Small questions about operations and symbols.</summary>
-internal static class Operations
+/// <summary>Extension methods for Roslyn's operations and symbols.</summary>
+internal static class OperationExtensions
 {
     /// <summary>Returns the method that an operation calls, or the member or variable that it refers to.</summary>
     public static ISymbol? GetMember(this IOperation operation) => operation switch
@@ -58,7 +58,7 @@ internal static class Operations
     public static bool IsSame(this ISymbol symbol, ISymbol? other) =>
         SymbolEqualityComparer.Default.Equals(symbol.OriginalDefinition, other?.OriginalDefinition);
 
-    public static bool IsPrimaryConstructor(IMethodSymbol method) =>
+    public static bool IsPrimaryConstructor(this IMethodSymbol method) =>
         method.DeclaringSyntaxReferences.Any(reference => reference.GetSyntax() is TypeDeclarationSyntax)
         && method.MethodKind == MethodKind.Constructor;
 

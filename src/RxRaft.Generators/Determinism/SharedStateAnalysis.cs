@@ -7,7 +7,7 @@ namespace RxRaft.Generators;
 /// That data is in static members, in the state machine itself, and in the objects that these hold. It counts only if some code changes
 /// it, so a static <c>Dictionary</c> that is filled once is a constant.
 /// </remarks>
-internal sealed class SharedState(SourceCode code, CallGraph graph)
+internal sealed class SharedStateAnalysis(SourceCode code, CallGraph graph)
 {
     private static readonly string[] Mutators =
     [
@@ -34,7 +34,7 @@ internal sealed class SharedState(SourceCode code, CallGraph graph)
     ];
 
     /// <summary>Whether an operation reads such data.</summary>
-    public bool CanChange(IOperation operation)
+    public bool ReadsMutableData(IOperation operation)
     {
         var member = operation.GetMember()?.OriginalDefinition;
         if (member is null || !HasStorage(member) || IsInitialization(operation) || IsOnlyWritten(operation)) return false;
@@ -54,7 +54,7 @@ internal sealed class SharedState(SourceCode code, CallGraph graph)
         IFieldSymbol field => field is { IsConst: false, AssociatedSymbol: null },
         IPropertySymbol { IsStatic: true, SetMethod: not null } or IEventSymbol => true,
         IPropertySymbol => member.ContainingType.GetMembers().OfType<IFieldSymbol>().Any(field => member.IsSame(field.AssociatedSymbol)),
-        IParameterSymbol { ContainingSymbol: IMethodSymbol method } => Operations.IsPrimaryConstructor(method),
+        IParameterSymbol { ContainingSymbol: IMethodSymbol method } => method.IsPrimaryConstructor(),
         _ => false,
     };
 

@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RxRaft.Generators;
 
-/// <summary>Answers questions about the code of a project. It binds only the members that it is asked about. Not thread-safe.</summary>
+/// <summary>An index of a project's types and references. It binds members on demand. Not thread-safe.</summary>
 internal sealed class SourceCode(Compilation compilation, CancellationToken cancellation)
 {
     private readonly Dictionary<SyntaxTree, SemanticModel> models = [];
@@ -18,7 +18,7 @@ internal sealed class SourceCode(Compilation compilation, CancellationToken canc
         .ToLookup(name => name.Identifier.ValueText);
 
     private ILookup<ISymbol?, INamedTypeSymbol> Subtypes => field ??= Types
-        .SelectMany(type => TypeGraph.GetParents(type).Prepend(type), (type, parent) => (Type: type, Parent: parent))
+        .SelectMany(type => TypeGraph.GetSelfAndParents(type), (type, parent) => (Type: type, Parent: parent))
         .ToLookup(pair => (ISymbol?)pair.Parent.OriginalDefinition, pair => pair.Type, SymbolEqualityComparer.Default);
 
     public static bool IsGenerated(SyntaxTree file) => file.FilePath.EndsWith(".g.cs", StringComparison.OrdinalIgnoreCase)
@@ -37,7 +37,7 @@ internal sealed class SourceCode(Compilation compilation, CancellationToken canc
             method = found;
         }
 
-        return TypeGraph.GetParents(type).Prepend(type).SelectMany(parent => parent.GetMembers(method.Name)).OfType<IMethodSymbol>()
+        return TypeGraph.GetSelfAndParents(type).SelectMany(parent => parent.GetMembers(method.Name)).OfType<IMethodSymbol>()
             .FirstOrDefault(Overrides);
 
         bool Overrides(IMethodSymbol? other) => other is not null && (other.IsSame(method) || Overrides(other.OverriddenMethod));
@@ -101,9 +101,10 @@ internal sealed class SourceCode(Compilation compilation, CancellationToken canc
         if (TypeGraph.IsLibraryType(type) || type.GetNamespace() == "RxRaft") return type.TypeArguments;
 
         // The fields for captured parameters of a primary constructor are not among the members.
-        var members = TypeGraph.GetParents(type).Prepend(type).Where(Declares).SelectMany(parent => parent.GetMembers()).ToList();
+        var members = TypeGraph.GetSelfAndParents(type).Where(Declares).SelectMany(parent => parent.GetMembers()).ToList();
         var fields = members.OfType<IFieldSymbol>().Where(field => !field.IsStatic).Select(field => field.Type);
-        var parameters = members.OfType<IMethodSymbol>().Where(Operations.IsPrimaryConstructor).SelectMany(method => method.Parameters);
+        var parameters = members.OfType<IMethodSymbol>().Where(method => method.IsPrimaryConstructor())
+            .SelectMany(method => method.Parameters);
         return [.. type.TypeArguments, .. FindSubtypes(type), .. fields, .. parameters.Select(parameter => parameter.Type)];
     }
 }

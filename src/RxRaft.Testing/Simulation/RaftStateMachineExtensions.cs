@@ -5,7 +5,10 @@ public static class RaftStateMachineExtensions
 {
     /// <summary>Returns the context that a new cluster with this state machine gives to a command.</summary>
     /// <param name="stateMachine">Its <see cref="RaftStateMachine.MaxFeatureLevel"/> is the level of the context.</param>
-    /// <returns>Its wall clock is that of a new simulation: midnight UTC on 2025-01-01. Change any member by using <c>with</c>.</returns>
+    /// <returns>
+    /// A context with term 1, index 1 and no elapsed time. Its wall clock is midnight UTC on 2025-01-01, as in a new simulation.
+    /// Use a <c>with</c> expression to change a member.
+    /// </returns>
     /// <exception cref="ArgumentNullException">The state machine is null.</exception>
     public static ApplyContext CreateContext(this RaftStateMachine stateMachine)
     {

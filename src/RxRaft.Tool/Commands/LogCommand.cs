@@ -59,7 +59,7 @@ internal static class LogCommand
         if (oldest > 1) output.Inform($"The log begins at entry {oldest}. A snapshot has replaced the entries before it.");
         var (indexWidth, termWidth) = (Math.Max(5, $"{last}".Length), Math.Max(4, $"{log.Last.Term.Value}".Length));
         output.PrintText(FormatRow("INDEX", "TERM", "TIME", "KIND", "CONTENT"));
-        var clock = FindClock(log, before: first);
+        var clock = FindLastTime(log, before: first);
         for (var index = first; index <= last; index++)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -78,9 +78,9 @@ internal static class LogCommand
             $"{index.PadRight(indexWidth)}  {term.PadRight(termWidth)}  {time,-24}  {kind,-13}  {content}".TrimEnd();
     }
 
-    /// <summary>A command stores its time only if that differs from the time of the previous command.</summary>
-    /// <returns>0 if only the snapshot has it.</returns>
-    private static long FindClock(RaftLog log, ulong before)
+    /// <summary>Returns the last time that a command before an index has stored; 0 if only the snapshot has it.</summary>
+    /// <remarks>A command stores its time only if that differs from the time of the previous command.</remarks>
+    private static long FindLastTime(RaftLog log, ulong before)
     {
         for (var index = Math.Min(before - 1, log.LastIndex.Value); index > log.Base.Index.Value; index--)
             if (log[new(index)].Payload is Payload.Command { WallClock: not 0 and var clock }) return clock;

@@ -31,7 +31,8 @@ internal static class ReadCommands
                     // A new connection begins with the current result.
                     var (result, text) = (line["result"], Format(line["result"]));
                     if (!input.GetValue(follow)) output.PrintJson(result);
-                    else if (text != previous) output.PrintItem(result, previous = text);
+                    else if (text != previous) output.PrintItem(result, text);
+                    previous = text;
                 }
             });
     }
@@ -88,7 +89,9 @@ internal static class ReadCommands
                 using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
                 while (await ReadLineAsync(lines, cancellationToken) is { } line)
                     if (line != "") print(Parse(line));
-                return follows ? throw new ToolException(ExitCode.Unavailable, "The node has ended its response") : ExitCode.Success;
+                if (!follows) return ExitCode.Success;
+
+                throw new ToolException(ExitCode.Unavailable, "The node has ended its response");
             }
             catch (ToolException failure) when (failure.Code == ExitCode.Unavailable && follows && wasConnected)
             {

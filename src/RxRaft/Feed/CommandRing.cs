@@ -43,7 +43,7 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
         size += commandSize;
     }
 
-    /// <summary>Returns the index of the command before the latest ones; null if the ring has no more than these.</summary>
+    /// <summary>Returns the index of the command just before this many latest commands; null if there is none.</summary>
     public LogIndex? FindBefore(int latestCount) => latestCount < Count ? GetSlot(Count - latestCount - 1).Index : null;
 
     public void Clear()

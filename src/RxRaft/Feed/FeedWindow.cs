@@ -48,7 +48,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
 
     private LogIndex Floor => LogIndex.Max(restoredAt, commands.LastRemoved);
 
-    /// <summary>Returns the entry after which the window has its latest commands, but at most this number.</summary>
+    /// <summary>Returns the position just before this many latest commands, or the start of the window if it has fewer.</summary>
     public LogPosition FindStart(int commandCount)
     {
         lock (gate)

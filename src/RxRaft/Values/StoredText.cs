@@ -10,7 +10,8 @@ internal static class StoredText
 {
     private const int MaxDepth = 256;
 
-    /// <summary>Stored JSON escapes letters such as ü and the + of an address, so a search for them would find nothing.</summary>
+    /// <summary>Options that write JSON with as few escapes as possible.</summary>
+    /// <remarks>Stored JSON escapes letters such as ü and the + of an address, so a search for them would find nothing.</remarks>
     public static JsonSerializerOptions Readable { get; } = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,      // not for HTML
@@ -25,7 +26,8 @@ internal static class StoredText
     public static ReadOnlyMemory<byte> GetContent(ReadOnlyMemory<byte> bytes)
     {
         var reader = new Utf8JsonReader(bytes.Span);
-        _ = reader.Read() && reader.Read();
+        reader.Read();      // the opening brace
+        reader.Read();      // the stored name
         return bytes[(int)reader.BytesConsumed..bytes.Span.LastIndexOf((byte)'}')];
     }
 

@@ -142,7 +142,8 @@ internal sealed class JsonContractCheck
     private static string? FindUnsupportedUnion(Type type) =>
         LanguageTypes.IsCSharpUnion(type)
             ? $"is the union {type.Name}, whose case would be stored without a name, so another release could read it as another case: "
-                + "use an abstract or closed record, and list its cases with [JsonDerivedType]"
+                + "use an abstract or closed record, and list its cases with [JsonDerivedType], "
+                + "or add a JsonConverter that writes the name of the case"
         : LanguageTypes.IsFSharpUnion(type)
             ? "is an F# union: add the package FSharp.SystemTextJson, "
                 + "and pass JsonFSharpOptions.Default().ToJsonSerializerOptions() to the constructor of RaftStateMachine"

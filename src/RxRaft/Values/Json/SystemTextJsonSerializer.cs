@@ -25,7 +25,8 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IRequestSerial
 
     private SystemTextJsonSerializer(JsonSerializerOptions? options, bool isForState)
     {
-        (Options, this.isForState) = (StateJson.Extend(StateJson.Freeze(options), isForState), isForState);
+        Options = StateJson.Extend(StateJson.Freeze(options), isForState);
+        this.isForState = isForState;
         if (isForState) readsBack = false;      // the node reads each snapshot back
     }
 
