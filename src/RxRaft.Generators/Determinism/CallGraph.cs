@@ -12,21 +12,25 @@ namespace RxRaft.Generators;
 internal sealed class CallGraph
 {
     private readonly SourceCode code;
+    private readonly MemberChanges changes;
     private readonly Queue<(IOperation Code, CallPath Path)> waiting = new();
     private readonly HashSet<IOperation> visited = [];
     private readonly List<(IOperation, CallPath)> reached = [];
-    private readonly List<(IMethodSymbol Method, IOperation Site)> calls = [];
-    private readonly List<(IMethodSymbol Method, ITypeSymbol Receiver, IOperation Site, CallPath Path)> virtualCalls = [];
+    private readonly Dictionary<(IMethodSymbol, ITypeSymbol?), CallTarget> targets = [];
+    private readonly List<CallTarget> virtualTargets = [];
+    private readonly HashSet<ISymbol> initializedMembers = new(SymbolEqualityComparer.Default);
     private readonly HashSet<ISymbol> existingTypes;
 
     public CallGraph(SourceCode code, EntryPoints entryPoints)
     {
         this.code = code;
+        changes = new(code);
         Entries = [.. entryPoints.FindAll()];
         StateMachines = [.. entryPoints.StateMachines];
         DataTypes = code.FindContainedTypes([.. entryPoints.Commands, .. Entries.SelectMany(entry => entry.InputTypes)]);
         existingTypes = code.FindContainedTypes(StateMachines);
         existingTypes.UnionWith(DataTypes);
+        existingTypes.RemoveWhere(entryPoints.IsExcluded);
         foreach (var group in Entries.GroupBy(entry => entry.HasContext))
         {
             foreach (var entry in group) Enter(entry);
@@ -44,11 +48,19 @@ internal sealed class CallGraph
     /// <summary>Each reachable operation, before its operands. Logging is left out.</summary>
     public IReadOnlyList<(IOperation Operation, CallPath Path)> Reached => reached;
 
+    private ILookup<ISymbol?, CallTarget> TargetsByCallee => field ??= targets.Values
+        .SelectMany(target => target.Callees, (target, callee) => (Target: target, Callee: callee))
+        .ToLookup(pair => (ISymbol?)pair.Callee.OriginalDefinition, pair => pair.Target, SymbolEqualityComparer.Default);
+
+    private ILookup<IOperation, CallTarget> TargetsBySite => field ??= targets.Values
+        .SelectMany(target => target.Sites, (target, site) => (Target: target, Site: site))
+        .ToLookup(pair => pair.Site, pair => pair.Target);
+
     /// <summary>Returns the reachable operations that may call a method of the project.</summary>
-    public IEnumerable<IOperation> FindCalls(ISymbol method) => calls.Where(call => method.IsSame(call.Method)).Select(call => call.Site);
+    public IEnumerable<IOperation> FindCalls(ISymbol method) => TargetsByCallee[method.OriginalDefinition].SelectMany(call => call.Sites);
 
     /// <summary>Returns the methods of the project that a reachable operation may call.</summary>
-    public IEnumerable<IMethodSymbol> FindCallees(IOperation site) => calls.Where(call => call.Site == site).Select(call => call.Method);
+    public IEnumerable<IMethodSymbol> FindCallees(IOperation site) => TargetsBySite[site].SelectMany(target => target.Callees);
 
     /// <summary>Whether reachable code can have an object of the project that derives from a type.</summary>
     public bool HasOwnImplementation(ITypeSymbol type) => code.FindSubtypes(type).Any(existingTypes.Contains);
@@ -61,12 +73,17 @@ internal sealed class CallGraph
         from part in (target as ITupleOperation)?.Elements ?? [target]
         select part.GetMember();
 
+    /// <summary>An <c>Equals</c> may begin so, and gives the same answer in every process.</summary>
+    private static bool ComparesHashCodes(IOperation operation) =>
+        operation is IBinaryOperation { OperatorKind: BinaryOperatorKind.Equals or BinaryOperatorKind.NotEquals }
+        && operation.ChildOperations.All(side => side.GetMember()?.Name == nameof(GetHashCode));
+
     private void Enter(EntryPoint entry)
     {
         var path = new CallPath(entry);
         foreach (var body in entry.Function is { } function ? [function] : code.GetBodies(entry.Member!)) Enqueue(body, path);
         if (entry.Member is IPropertySymbol property)
-            foreach (var value in SharedStateAnalysis.FindInitialValues(code, property)) Enqueue(value, path);
+            foreach (var value in changes.FindInitialValues(property)) Enqueue(value, path);
         if (entry.Member is IMethodSymbol { MethodKind: MethodKind.Constructor } constructor)
             foreach (var (_, initializer) in FindInitializers(constructor, overwritten: [])) Enqueue(initializer, path);
     }
@@ -84,6 +101,7 @@ internal sealed class CallGraph
             var operation = operations.Pop();
             var isDeclaration = operation is ILocalFunctionOperation && operation != body.Code;
             if (isDeclaration || operation is INameOfOperation or IAttributeOperation || Logging.IsLogging(operation)) continue;
+            if (ComparesHashCodes(operation)) continue;
 
             reached.Add((operation, body.Path));
             Follow(operation, body.Path);
@@ -100,8 +118,8 @@ internal sealed class CallGraph
         foreach (var (method, receiver) in FindMethods(operation))
             if (method is not null) Call(method, receiver, operation, path);
 
-        if (member is IFieldSymbol or IPropertySymbol && code.Declares(member) && IsOutsideState(member))
-            foreach (var value in SharedStateAnalysis.FindInitialValues(code, member)) Enqueue(value, path.Add(operation.Syntax, member));
+        if (member is IFieldSymbol or IPropertySymbol && code.Declares(member) && initializedMembers.Add(member) && IsOutsideState(member))
+            foreach (var value in changes.FindInitialValues(member)) Enqueue(value, path.Add(operation.Syntax, member));
     }
 
     /// <summary>The first value of such a member matters only if some code reads it.</summary>
@@ -150,40 +168,48 @@ internal sealed class CallGraph
                 foreach (var constructor in type.InstanceConstructors.Where(constructor => constructor.Parameters.IsEmpty))
                 {
                     Create(constructor, overwritten: [], site, path);
-                    AddCall(constructor, site, path);
+                    Call(constructor, receiver: null, site, path);
                 }
 
         if (receiver is ITypeParameterSymbol) receiver = method.ContainingType;
-        var isVirtual = receiver is not null && (method.IsAbstract || method.IsVirtual || method.IsOverride);
-        if (!isVirtual || !receiver!.IsAbstract) AddCall(method, site, path);
+        if (!method.IsAbstract && !method.IsVirtual && !method.IsOverride) receiver = null;
+        if (targets.TryGetValue((method, receiver), out var known))
+        {
+            known.Sites.Add(site);
+            return;
+        }
+
+        var target = targets[(method, receiver)] = new(method, receiver, site, path);
+        if (receiver is not { IsAbstract: true }) AddCallee(target, method);
 
         // Nearly any type can be behind an object or an IEnumerable.
-        if (!isVirtual || (TypeGraph.IsLibraryType(receiver!) && receiver!.Name != "TimeProvider")) return;
+        if (receiver is null || (TypeGraph.IsLibraryType(receiver) && receiver.Name != "TimeProvider")) return;
 
-        virtualCalls.Add((method, receiver!, site, path));
-        foreach (var type in code.FindSubtypes(receiver!).Where(type => method.IsStatic || existingTypes.Contains(type)))
-            Dispatch(method, receiver!, type, site, path);
+        virtualTargets.Add(target);
+        foreach (var type in code.FindSubtypes(receiver).Where(type => method.IsStatic || existingTypes.Contains(type)))
+            Dispatch(target, type);
     }
 
-    private void Dispatch(IMethodSymbol method, ITypeSymbol receiver, INamedTypeSymbol type, IOperation site, CallPath path)
+    private void Dispatch(CallTarget target, INamedTypeSymbol type)
     {
         // An IHandler<Pay> is never an IHandler<Ship>.
+        var receiver = target.Receiver!;
         var isCompatible = TypeGraph.GetSelfAndParents(type).Where(receiver.IsSame).Any(parent => parent.TypeArguments
             .Zip(((INamedTypeSymbol)receiver).TypeArguments, (own, wanted) => own.IsSame(wanted) || IsOpen(own) || IsOpen(wanted))
             .All(isEqual => isEqual));
-        if (isCompatible && SourceCode.FindImplementation(type, method) is { } implementation) AddCall(implementation, site, path);
+        if (isCompatible && SourceCode.FindImplementation(type, target.Method) is { } implementation) AddCallee(target, implementation);
 
         static bool IsOpen(ITypeSymbol argument) => argument is ITypeParameterSymbol || argument.IsAbstract;
     }
 
-    private void AddCall(IMethodSymbol method, IOperation site, CallPath path)
+    private void AddCallee(CallTarget target, IMethodSymbol method)
     {
         if (!code.Declares(method)) return;
 
-        calls.Add((method, site));
-        foreach (var body in code.GetBodies(method.OriginalDefinition)) Enqueue(body, path.Add(site.Syntax, method));
+        target.Callees.Add(method);
+        foreach (var body in code.GetBodies(method.OriginalDefinition)) Enqueue(body, target.Path.Add(target.Sites[0].Syntax, method));
         if (method is { MethodKind: MethodKind.Constructor, IsImplicitlyDeclared: true } && FindNextConstructor(method) is { } next)
-            AddCall(next, site, path);
+            AddCallee(target, next);
     }
 
     /// <param name="overwritten">The members that an object initializer sets.</param>
@@ -197,11 +223,11 @@ internal sealed class CallGraph
 
         // Collections call these.
         foreach (var parent in type.AllInterfaces.Where(parent => parent.Name is "IComparable" or "IComparer"))
-            foreach (var method in parent.GetMembers().OfType<IMethodSymbol>()) Dispatch(method, parent, type, site, path);
+            foreach (var method in parent.GetMembers().OfType<IMethodSymbol>()) Dispatch(new(method, parent, site, path), type);
 
         if (!existingTypes.Add(type)) return;
 
-        foreach (var call in virtualCalls) Dispatch(call.Method, call.Receiver, type, call.Site, call.Path);
+        foreach (var target in virtualTargets) Dispatch(target, type);
     }
 
     /// <summary>Returns the initializers of an object and of its base classes, except those whose values are replaced at once.</summary>
@@ -229,5 +255,21 @@ internal sealed class CallGraph
             ?? constructor.ContainingType.BaseType?.InstanceConstructors
                 .FirstOrDefault(other => other.Parameters.All(parameter => parameter.IsOptional));
         return next?.OriginalDefinition;
+    }
+
+    /// <summary>All calls of one method on one declared type. They can run the same code, so that is searched only once.</summary>
+    /// <param name="receiver">Null unless the call is virtual.</param>
+    /// <param name="path">The path to the first call.</param>
+    private sealed class CallTarget(IMethodSymbol method, ITypeSymbol? receiver, IOperation firstSite, CallPath path)
+    {
+        public IMethodSymbol Method => method;
+
+        public ITypeSymbol? Receiver => receiver;
+
+        public CallPath Path => path;
+
+        public List<IOperation> Sites { get; } = [firstSite];
+
+        public List<IMethodSymbol> Callees { get; } = [];
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Threading;
 using Microsoft.CodeAnalysis.Diagnostics;
+using Microsoft.CodeAnalysis.Operations;
 
 namespace RxRaft.Generators;
 
@@ -42,13 +43,15 @@ internal sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         var reported = new HashSet<(SyntaxNode, Hazard)>();
         foreach (var (operation, path) in graph.Reached)
         {
-            var hazard = LibraryHazards.Find(operation, graph)
+            var hazard = LibraryHazards.Find(operation, code, graph)
                 ?? (shared.ReadsMutableData(operation) ? Hazard.SharedState : order.Matters(operation) ? Hazard.HashOrder : null);
-            if (hazard is null || (!hazard.HasSideEffects && logging.IsOnlyLogged(operation))) continue;
+            if (hazard is null || IsUnusedFallback(operation, graph)) continue;
+            if (!hazard.HasSideEffects && logging.IsOnlyLogged(operation)) continue;
 
-            // Generated code has caches of its own. It is reported at its caller, where a user can change or suppress something.
+            // Generated code is reported at its caller, where a user can change or suppress something. But it has caches of its own,
+            // and a [GeneratedRegex] reads its default timeout from the environment.
             var site = path.FindHandwrittenSite(operation.Syntax);
-            if (site is null || (site != operation.Syntax && hazard == Hazard.SharedState)) continue;
+            if (site is null || (site != operation.Syntax && (hazard == Hazard.SharedState || hazard == Hazard.Environment))) continue;
 
             // One warning for `File.OpenRead(path).Length`. The inner operation is reached later.
             if (site.Ancestors().Any(outer => outer.SpanStart == site.SpanStart && reported.Contains((outer, hazard)))) continue;
@@ -57,8 +60,16 @@ internal sealed class DeterminismAnalyzer : DiagnosticAnalyzer
         }
     }
 
+    /// <summary>Whether an operation is the right side of <c>time ?? DateTime.UtcNow</c>, and every caller passes a time.</summary>
+    private static bool IsUnusedFallback(IOperation operation, CallGraph graph) =>
+        operation.Ancestors().OfType<ICoalesceOperation>().FirstOrDefault()?.Value is IParameterReferenceOperation { Parameter: var given }
+        && graph.FindCalls(given.ContainingSymbol).ToList() is { Count: > 0 } calls
+        && calls.TrueForAll(call => call.ChildOperations.OfType<IArgumentOperation>().Any(argument => given.IsSame(argument.Parameter)
+            && argument.Value.WithoutConversions().Type is { IsValueType: true, Name: not nameof(Nullable) }));
+
     private static string Describe(IOperation operation, Hazard hazard) =>
         hazard == Hazard.HashOrder ? $"the order of '{Shorten(operation.Syntax)}'"
+        : hazard == Hazard.TimeZone && operation is IConversionOperation ? $"the local offset of '{Shorten(operation.Syntax)}'"
         : $"'{(operation.GetMember() is { } member ? CallPath.GetName(member) : Shorten(operation.Syntax))}'";
 
     private static string Shorten(SyntaxNode node)

@@ -41,6 +41,9 @@ internal sealed class EntryPoints(SourceCode code, AnalyzerConfigOptionsProvider
     public IEnumerable<EntryPoint> FindAll() =>
         FindInCommands().Concat(FindInStateMachines()).OrderBy(entry => !entry.HasContext).Concat(FindQueries()).Concat(FindInDomain());
 
+    /// <summary>Whether a type is in a file for which the option is false. Its objects are assumed never to reach the domain.</summary>
+    public bool IsExcluded(ISymbol type) => type.Locations.FirstOrDefault()?.SourceTree is { } file && IsDomain(file) == false;
+
     private static IEnumerable<INamedTypeSymbol> GetContracts(INamedTypeSymbol type) =>
         type.AllInterfaces.Where(TypeGraph.IsCommandInterface);
 
@@ -75,10 +78,12 @@ internal sealed class EntryPoints(SourceCode code, AnalyzerConfigOptionsProvider
         where argument.Value.Type is { TypeKind: TypeKind.Delegate }
         select new EntryPoint(name is null ? "A query" : $"The query '{name}'", member: null, argument.Value);
 
+    private bool? IsDomain(SyntaxTree file) =>
+        options.GetOptions(file).TryGetValue(DomainOption, out var text) && bool.TryParse(text, out var isOn) ? isOn : null;
+
     private IEnumerable<EntryPoint> FindInDomain()
     {
-        var files = new HashSet<SyntaxTree?>(code.Files.Where(file =>
-            options.GetOptions(file).TryGetValue(DomainOption, out var text) && bool.TryParse(text, out var isOn) && isOn));
+        var files = new HashSet<SyntaxTree?>(code.Files.Where(file => IsDomain(file) == true));
         return files.Count == 0 ? [] :
             from type in code.Types
             from method in type.GetMembers().OfType<IMethodSymbol>()

@@ -8,6 +8,9 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
 {
     private readonly HashSet<IOperation> visited = [];
 
+    /// <summary>For each method that a loop calls, and the parameters that get its item: whether it appends to a list.</summary>
+    private readonly Dictionary<(IOperation Body, string Items), bool> appendingBodies = [];
+
     /// <summary>The calls through whose parameters the items have come, so that a result is followed only to its own caller.</summary>
     private readonly Stack<IOperation> callers = new();
 
@@ -38,7 +41,7 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
             var user => (user is IArgumentOperation ? user.Parent : user)?.GetMember() is { } member && !code.Declares(member)
                 && member.Name is "Keys" or "Values" or "Pairs" or "AsEnumerable" or "ToSeq" or "ToArray" or "ToList" or "Fold",
         };
-        if (!enumerates || !IsHashCollection(collection.Type)) return false;
+        if (!enumerates || !IsHashCollection(collection.Type) || HasStableOrder(collection.Type!)) return false;
 
         // A static Dictionary or HashSet that is filled once enumerates its items in insertion order.
         if (collection.WithoutConversions().GetMember() is { IsStatic: true, Kind: SymbolKind.Field or SymbolKind.Property }
@@ -51,6 +54,13 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
     private static bool IsHashCollection(ITypeSymbol? type) => IsKeyed(type) && (type!.ContainingType ?? type).Name is var name
         && name is not ("Map" or "Set" or "ILookup") && !name.Contains("Sorted");
 
+    /// <summary>An immutable collection is ordered by hash codes, and those of integers and ids are the same everywhere.</summary>
+    private static bool HasStableOrder(ITypeSymbol collection) =>
+        (collection.ContainingType ?? collection) is INamedTypeSymbol { TypeArguments.Length: > 0 } type
+        && type.IsIn("System.Collections.Immutable", "LanguageExt") && type.TypeArguments[0] is var key
+        && (key.SpecialType is >= SpecialType.System_Char and <= SpecialType.System_UInt64 || key.TypeKind == TypeKind.Enum
+            || key.IsIn("System.Guid"));
+
     /// <summary>Whether the order of a sequence reaches an outcome from here.</summary>
     /// <param name="isCopy">False for the hash collection itself, perhaps behind an interface. Storing that stores no order.</param>
     private bool IsUsed(IOperation sequence, bool isCopy)
@@ -59,7 +69,10 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
 
         return sequence.Parent switch
         {
-            IConversionOperation or IConditionalOperation or ICoalesceOperation or ITranslatedQueryOperation
+            IConditionalAccessOperation access when access.Operation == sequence => IsUsed(sequence.SkipNullCheck(), isCopy),
+            { } call when call.GetMember() is { ContainingType.ExtensionParameter: { } receiver } member && code.Declares(member) =>
+                IsUsedInCall(call, code.FindReferences(receiver).Where(use => IsInside(use, member)), isCopy),
+            IConversionOperation or IConditionalOperation or ICoalesceOperation or ITranslatedQueryOperation or IConditionalAccessOperation
                 or ISwitchExpressionOperation or ISwitchExpressionArmOperation =>
                 !IsKeyed(sequence.Parent.Type) && IsUsed(sequence.Parent, isCopy),
             ISpreadOperation { Parent: { } collection } => !IsKeyed(collection.Type) && IsUsed(collection, isCopy: true),
@@ -73,7 +86,7 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
             ITupleOperation or ISymbolInitializerOperation => isCopy,
             IReturnOperation result => IsUsedByCaller(result, isCopy),
             IArrayElementReferenceOperation or IImplicitIndexerReferenceOperation
-                or IPropertyReferenceOperation { Property.IsIndexer: true } => isCopy,
+                or IPropertyReferenceOperation { Property.IsIndexer: true } => isCopy && !ChecksForOneItem(sequence),
             IPropertyReferenceOperation property => IsUsedByLibrary(property),
             IInvocationOperation call => IsUsedByLibrary(call),
             IArgumentOperation argument => IsUsedByCallee(argument, isCopy),
@@ -81,14 +94,14 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
         };
     }
 
-    private bool IsUsed(ISymbol variable, bool isCopy)
-    {
-        var uses = code.FindReferences(variable).ToList();
-        var isSorted = uses.Exists(use => GetNextCall(use)?.GetMember()?.Name == "Sort");
-        return !isSorted && uses.Exists(use => IsUsed(use, isCopy));
-    }
+    private bool IsUsed(ISymbol variable, bool isCopy) => IsUsed(code.FindReferences(variable), isCopy);
 
-    private bool IsUsedInLoop(LoopBody body) => body.DependsOnOrder()
+    /// <param name="uses">All references to one variable. If one sorts it, in place or by an assignment, its order is right.</param>
+    private bool IsUsed(IEnumerable<IOperation> uses, bool isCopy) =>
+        !uses.Any(use => GetNextCall(use)?.GetMember()?.Name == "Sort" || use.FindWrite()?.Descendants().Any(IsSort) == true)
+        && uses.Any(use => IsUsed(use, isCopy));
+
+    private bool IsUsedInLoop(LoopBody body) => body.DependsOnOrder(appendingBodies)
         || body.FindFilledVariables().Any(variable => IsUsed(variable, isCopy: true))
         || body.FindYields().Any(result => IsUsedByCaller(result, isCopy: true));
 
@@ -101,8 +114,13 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
         if (parameter.ContainingType.IsRecord && ((IMethodSymbol)parameter.ContainingSymbol).IsPrimaryConstructor())
             return isCopy && !IsKeyed(parameter.Type);
 
+        return IsUsedInCall(call, code.FindReferences(parameter), isCopy);
+    }
+
+    private bool IsUsedInCall(IOperation call, IEnumerable<IOperation> usesOfParameter, bool isCopy)
+    {
         callers.Push(call);
-        var isUsed = IsUsed(parameter, isCopy);
+        var isUsed = IsUsed(usesOfParameter, isCopy);
         callers.Pop();
         return isUsed;
     }
@@ -136,15 +154,16 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
         var body = lambda is null ? null : new LoopBody(code, graph, lambda.Body, lambda.Symbol.Parameters.Reverse().Take(1));
         return call.GetMember()?.Name switch
         {
-            _ when IsKeyed(call.Type) => false,
-            "Order" or "OrderDescending" or "OrderBy" or "OrderByDescending" or "Single" or "SingleOrDefault" or "Min" or "Max" or "MinBy"
-                or "MaxBy" or "RemoveRange" => false,
-            "Except" or "ExceptBy" or "Intersect" or "IntersectBy" when !visited.Contains(call.GetReceiver()!) => false,
+            _ when IsKeyed(call.Type) || IsSort(call) => false,
+            "Single" or "SingleOrDefault" or "Min" or "Max" or "MinBy" or "MaxBy" or "RemoveRange" => false,
+            "Except" or "ExceptBy" or "Intersect" or "IntersectBy" or "Join" or "GroupJoin" or "LeftJoin"
+                when call.GetReceiver() is { } outer && !visited.Contains(outer) => false,
             "Sum" or "Average" => call.GetMember() is IMethodSymbol method && IsFloatingPoint(GetSummedType(method)),
             "Where" or "Filter" when body?.IsLookup == true && IsFirst(GetNextCall(call)) => false,
-            _ when IsFirst(call) => body?.IsLookup != true && !IsOnlyTested(call),
-            "Take" or "TakeLast" or "TakeWhile" or "Skip" or "SkipLast" or "SkipWhile" or "ElementAt" or "ElementAtOrDefault" or "Chunk"
-                or "Zip" or "Index" or "IndexOf" or "DistinctBy" or "SequenceEqual" => true,
+            _ when IsFirst(call) => body?.IsLookup != true && !IsOnlyTested(call) && !ChecksForOneItem(call),
+            "Take" or "TakeLast" or "Skip" or "SkipLast" or "DistinctBy" or "Chunk" => !IsCount(GetNextCall(call)),
+            "TakeWhile" or "SkipWhile" or "ElementAt" or "ElementAtOrDefault" or "Zip" or "Index" or "IndexOf" or "SequenceEqual"
+                or "Dequeue" or "Pop" or "Peek" => true,
             "Join" or "Concat" or "AppendJoin" when !IsSequence(call.Type) => true,
             nameof(ToString) when call.GetReceiver()?.Type?.Name == "StringBuilder" => true,
             "Select" when lambda?.Symbol.Parameters.Length == 2 => true,
@@ -157,6 +176,20 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
         };
     }
 
+    private static bool IsInside(IOperation use, ISymbol member) => member.DeclaringSyntaxReferences.Any(declaration =>
+        declaration.SyntaxTree == use.Syntax.SyntaxTree && declaration.Span.Contains(use.Syntax.Span));
+
+    private static bool IsSort(IOperation call) =>
+        call.GetMember()?.Name is "Sort" or "Order" or "OrderDescending" or "OrderBy" or "OrderByDescending";
+
+    private static bool IsCount(IOperation? call) =>
+        call?.GetMember()?.Name is "Count" or "LongCount" or "Length" or "Any" && call.ChildOperations.Count == 1
+        && IsSequence(call.GetReceiver()?.Type);
+
+    /// <summary>Whether the method of an operation has a condition such as <c>Count == 1</c>.</summary>
+    private static bool ChecksForOneItem(IOperation operation) => operation.Ancestors().Last().Descendants().Any(part =>
+        part is IBinaryOperation { RightOperand.ConstantValue.Value: 1 } comparison && IsCount(comparison.LeftOperand));
+
     private static bool IsFirst(IOperation? call) =>
         call?.GetMember()?.Name is "First" or "FirstOrDefault" or "Last" or "LastOrDefault" or "Find" or "Head" or "HeadOrNone";
 
@@ -168,11 +201,16 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
         (method.Parameters.LastOrDefault()?.Type as INamedTypeSymbol)?.TypeArguments.LastOrDefault();
 
     /// <summary>Whether the code only asks if there is a value, as in <c>is null</c>.</summary>
-    private static bool IsOnlyTested(IOperation value) =>
+    private bool IsOnlyTested(IOperation value) =>
         (value.Parent is IConversionOperation conversion ? conversion.Parent : value.Parent) switch
         {
-            IIsPatternOperation { Pattern: var pattern } =>
-                ((pattern as INegatedPatternOperation)?.Pattern ?? pattern) is IConstantPatternOperation constant && IsNull(constant.Value),
+            IIsPatternOperation { Pattern: var pattern } => ((pattern as INegatedPatternOperation)?.Pattern ?? pattern) switch
+            {
+                IConstantPatternOperation constant => IsNull(constant.Value),
+                var other => other is IRecursivePatternOperation { DeclaredSymbol: null, ChildOperations.Count: 0 },
+            },
+            IVariableInitializerOperation { Parent: IVariableDeclaratorOperation variable } =>
+                visited.Add(variable) && code.FindReferences(variable.Symbol).All(IsOnlyTested),
             IBinaryOperation comparison => IsNull(comparison.RightOperand),
             _ => false,
         };

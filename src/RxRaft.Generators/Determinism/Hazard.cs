@@ -32,7 +32,9 @@ internal sealed class Hazard(int number, string title, string remedy, string? re
         106, "A state machine uses threads or tasks", "Compute on the calling thread, and use an outbox or a timer for later work");
 
     public static readonly Hazard TimeZone = new(
-        107, "A state machine depends on the local time zone", "Compute in UTC, or let the caller pass the offset");
+        107, "A state machine depends on the local time zone",
+        "Compute in UTC, as with context.WallClock.UtcDateTime, or let the caller pass the offset",
+        "Compute in UTC, or let the caller pass the offset");
 
     public static readonly Hazard HashCode = new(
         108, "A state machine uses a hash code that differs between processes",

@@ -30,9 +30,9 @@ internal static class LibraryHazards
         "System.Timers.Timer", "System.Threading.Channels", "System.Threading.Tasks.Parallel", "System.Threading.Tasks.TaskFactory",
     ];
 
-    public static Hazard? Find(IOperation operation, CallGraph graph)
+    public static Hazard? Find(IOperation operation, SourceCode code, CallGraph graph)
     {
-        if (operation.GetMember() is not { Kind: SymbolKind.Method or SymbolKind.Property } member) return null;
+        if (operation.GetMember() is not { Kind: SymbolKind.Method or SymbolKind.Property or SymbolKind.Field } member) return null;
 
         var type = member.ContainingType;
         return (type.GetNamespace(), type.Name, member.Name) switch
@@ -65,7 +65,7 @@ internal static class LibraryHazards
                     or "ConvertTimeBySystemTimeZoneId")
                 or ("NodaTime", _, "GetSystemDefault") => Hazard.TimeZone,
             ("System", "DateTimeOffset", "op_Implicit" or ".ctor") or ("System", "DateTime", "ToUniversalTime")
-                when operation.ChildOperations.Count == 1 && IsTakenForLocalTime(operation.ChildOperations.First()) => Hazard.TimeZone,
+                when operation.ChildOperations is { Count: 1 } operands && IsTakenForLocalTime(operands.First(), code) => Hazard.TimeZone,
 
             ("System", "HashCode", "Combine" or "ToHashCode") => Hazard.HashCode,
             (_, _, nameof(GetHashCode)) when (TypeGraph.IsLibraryType(type) || member.IsImplicitlyDeclared)
@@ -75,6 +75,7 @@ internal static class LibraryHazards
                 or ("System.Linq", "ParallelEnumerable", "AsParallel") => Hazard.Concurrency,
 
             ("System.Globalization", "CultureInfo", "CurrentCulture" or "CurrentUICulture")
+                or ("System", "StringComparison" or "StringComparer", "CurrentCulture" or "CurrentCultureIgnoreCase")
                 or ("System.Diagnostics", "Activity", "Current")
                 or ("System.IO", "Path", "GetTempPath" or "GetFullPath")
                 or ("System", "GC", "GetTotalMemory") => Hazard.Environment,
@@ -83,7 +84,7 @@ internal static class LibraryHazards
             ("System.IO", "StreamReader" or "StreamWriter", ".ctor") when ((IMethodSymbol)member).Parameters[0].Name == "path" =>
                 Hazard.InputOutput,
 
-            _ => FindByType(operation.GetReceiver()?.Type ?? type),
+            _ => member is IFieldSymbol ? null : FindByType(operation.GetReceiver()?.Type ?? type),
         };
     }
 
@@ -99,16 +100,21 @@ internal static class LibraryHazards
     private static bool HasParameters(ISymbol member, int count) => member is IMethodSymbol method && method.Parameters.Length == count;
 
     /// <summary>Whether a value is certainly a <c>DateTime</c> without a kind. .NET converts that with the zone of the machine.</summary>
-    private static bool IsTakenForLocalTime(IOperation value) => (value.GetMember()?.ContainingType?.Name, value.GetMember()) switch
+    private static bool IsTakenForLocalTime(IOperation value, SourceCode code) => (GetTypeName(value), value.GetMember()) switch
     {
-        _ when value is IArgumentOperation argument => IsTakenForLocalTime(argument.Value),
+        _ when value is IArgumentOperation argument => IsTakenForLocalTime(argument.Value, code),
+        (_, ILocalSymbol variable) => code.FindReferences(variable).All(use => use.FindWrite() is null)
+            && code.GetBodies(variable).FirstOrDefault() is IVariableInitializerOperation initializer
+            && !initializer.Descendants().Any(part => variable.IsSame(part.GetMember())) && IsTakenForLocalTime(initializer.Value, code),
         ("DateTimeOffset", { Name: "Date" or "DateTime" }) => true,
         ("DateTime" or "DateOnly", IMethodSymbol { Name: ".ctor" or "ToDateTime" } method) =>
             method.Parameters.All(parameter => parameter.Name != "kind"),
         ("DateTime", { Name: var name }) when name == "Date" || name.StartsWith("Add", StringComparison.Ordinal) =>
-            value.GetReceiver() is { } earlier && IsTakenForLocalTime(earlier),
+            value.GetReceiver() is { } earlier && IsTakenForLocalTime(earlier, code),
         _ => false,
     };
+
+    private static string? GetTypeName(IOperation value) => value.GetMember()?.ContainingType?.Name;
 
     /// <summary>Whether a call of <c>GetHashCode</c> is for a number or a similar value, whose hash code follows from its bits.</summary>
     private static bool HasStableHashCode(IOperation call) => call.GetReceiver()?.Type is { } type

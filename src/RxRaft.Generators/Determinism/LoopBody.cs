@@ -6,26 +6,38 @@ namespace RxRaft.Generators;
 /// <param name="items">The variables or parameters that differ for each item.</param>
 internal sealed class LoopBody(SourceCode code, CallGraph graph, IOperation body, IEnumerable<ISymbol> items)
 {
-    private const int MaxCallDepth = 4;
+    private static readonly string[] Appenders =
+        ["Add", "AddRange", "AddLast", "Insert", "Enqueue", "Push", "Append", "AppendLine", "Prepend"];
 
     /// <summary>Whether it compares an item with a value that is not constant. That is taken for a search with a single match.</summary>
     public bool IsLookup => Parts.Any(part => part switch
     {
-        IBinaryOperation { OperatorKind: BinaryOperatorKind.Equals or BinaryOperatorKind.NotEquals } => ComparesWithKey(part),
-        IInvocationOperation { TargetMethod.Name: nameof(Equals) } => ComparesWithKey(part),
+        IBinaryOperation { OperatorKind: BinaryOperatorKind.Equals } or IInvocationOperation { TargetMethod.Name: nameof(Equals) } =>
+            ComparesWithKey(part),
+
+        // As in `if (item.Id != id) continue;`.
+        IBinaryOperation { OperatorKind: BinaryOperatorKind.NotEquals } => body.Parent is IForEachLoopOperation && ComparesWithKey(part),
+        IInvocationOperation { TargetMethod.Name: "Contains" or "ContainsKey" } =>
+            part.GetReceiver() is { } parts && HashOrderAnalysis.IsSequence(parts.Type) && IsPerItem(parts) && ComparesWithKey(part),
         _ => false,
     });
 
-    private IEnumerable<IOperation> Parts => body.DescendantsAndSelf().Where(part => !part.Ancestors().Any(Logging.IsLogging));
+    private List<IOperation> Parts => field ??= [.. body.DescendantsAndSelf().Where(part => !part.Ancestors().Any(Logging.IsLogging))];
 
     /// <summary>Whether the first or the last item wins, or an item sees what those before it have done.</summary>
-    public bool DependsOnOrder() => AppendsToSharedList(MaxCallDepth) || Parts.Any(part => part switch
-    {
-        IReturnOperation { Kind: OperationKind.Return } => IsInLoopItself(part) && IsPerItem(part) && !IsLookup,
-        ILocalReferenceOperation { Local: var local } when !IsDeclaredInside(local) =>
-            part.FindWrite() is { } write && CarriesOrder(local, write),
-        _ => false,
-    });
+    /// <param name="appending">Remembers which called methods append to a list, because many loops call the same ones.</param>
+    public bool DependsOnOrder(Dictionary<(IOperation, string), bool> appending) => AppendsToSharedList(appending) || Parts.Any(part =>
+        part switch
+        {
+            IReturnOperation { Kind: OperationKind.Return } => IsInLoopItself(part) && IsPerItem(part) && !IsLookup,
+            IBranchOperation { Parent: IBlockOperation block } exit when exit.Target.IsSame((body.Parent as ILoopOperation)?.ExitLabel) =>
+                block.Operations.Any(ChangesStateWithItem) && !IsLookup,
+            ILocalReferenceOperation { Local: var local } when !IsDeclaredInside(local) =>
+                part.FindWrite() is { } write && CarriesOrder(local, write),
+            IPropertyReferenceOperation { Property: var property } when IsNumber(property.Type) =>
+                part.FindWrite() is not null && IsCounterOfState(property),
+            _ => false,
+        });
 
     /// <summary>Returns the variables outside the loop to which it appends.</summary>
     public IEnumerable<ISymbol> FindFilledVariables() =>
@@ -79,6 +91,20 @@ internal sealed class LoopBody(SourceCode code, CallGraph graph, IOperation body
         return isSum && IsNumber(variable.Type) && Parts.Any(use => variable.IsSame(use.GetMember()) && IsSeenByItem(use, variable));
     }
 
+    private bool ChangesStateWithItem(IOperation statement) =>
+        statement is IExpressionStatementOperation { Operation: IAssignmentOperation { Target: IParameterReferenceOperation } change }
+        && IsPerItem(change.Value);
+
+    /// <summary>Whether each item changes a number as in <c>state with { Next = state.Next + 1 }</c>, and also depends on it.</summary>
+    private bool IsCounterOfState(IPropertySymbol number)
+    {
+        var reads = Parts.Where(use => number.IsSame(use.GetMember()) && use.FindWrite() is null && !IsPerItem(use)).ToList();
+        return reads.Exists(IsForNextValue) && reads.Exists(use => !IsForNextValue(use) && IsSeenByItem(use, number));
+
+        bool IsForNextValue(IOperation use) =>
+            use.Ancestors().OfType<IAssignmentOperation>().Any(assignment => number.IsSame(assignment.Target.GetMember()));
+    }
+
     private bool IsWritten(ILocalSymbol variable) => Parts.Any(part => variable.IsSame(part.GetMember()) && part.FindWrite() is not null);
 
     /// <summary>Whether a running total is read for more than its next value, or the refusal of the whole command.</summary>
@@ -96,9 +122,15 @@ internal sealed class LoopBody(SourceCode code, CallGraph graph, IOperation body
     }
 
     /// <summary>Whether the items are appended to a list that belongs to the state, here or in a called method.</summary>
-    private bool AppendsToSharedList(int depth) => Parts.Any(part =>
-        FindFilledList(part) is IMemberReferenceOperation
-        || (depth > 0 && part is IInvocationOperation call && FindCalledBodies(call).Any(callee => callee.AppendsToSharedList(depth - 1))));
+    private bool AppendsToSharedList(Dictionary<(IOperation, string), bool> appending)
+    {
+        var key = (body, string.Join(",", items.Select(item => item.Name)));
+        if (appending.TryGetValue(key, out var appends)) return appends;
+
+        appending[key] = false;     // for a recursive call
+        return appending[key] = Parts.Any(part => FindFilledList(part) is IMemberReferenceOperation
+            || (part is IInvocationOperation call && FindCalledBodies(call).Any(callee => callee.AppendsToSharedList(appending))));
+    }
 
     private IEnumerable<LoopBody> FindCalledBodies(IInvocationOperation call) =>
         from method in graph.FindCallees(call)
@@ -108,15 +140,20 @@ internal sealed class LoopBody(SourceCode code, CallGraph graph, IOperation body
         from called in code.GetBodies(method.OriginalDefinition)
         select new LoopBody(code, graph, called, [.. parameters, .. self is null ? [] : new[] { self }]);
 
-    /// <summary>Returns the list to which a call appends an item, unless each item has a list of its own.</summary>
-    private IOperation? FindFilledList(IOperation part) =>
-        part is IInvocationOperation
+    /// <summary>Returns the list to which an operation appends an item, unless each item has a list of its own.</summary>
+    private IOperation? FindFilledList(IOperation part)
+    {
+        var list = part switch
         {
-            TargetMethod.Name: "Add" or "AddRange" or "AddLast" or "Insert" or "Enqueue" or "Push" or "Append" or "AppendLine" or "Prepend",
-        } call
-        && call.GetReceiver() is { Type: { } type } list && !code.Declares(type) && list.GetMember() is { IsStatic: false }
-        && (type.Name is "StringBuilder" or "Outbox" || HashOrderAnalysis.IsOrdered(type))
-        && !IsPerItem(list) && call.Arguments.Any(argument => IsPerItem(argument.Value))
+            IInvocationOperation { TargetMethod.Name: var name } when Appenders.Contains(name) => part.GetReceiver(),
+            ISpreadOperation spread => spread.Operand.WithoutConversions(),
+            _ => null,
+        };
+        var operands = (part is ISpreadOperation ? part.Parent! : part).ChildOperations;
+        return list is { Type: { } type } && !code.Declares(type) && list.GetMember() is { IsStatic: false }
+            && (type.Name is "StringBuilder" or "Outbox" || HashOrderAnalysis.IsOrdered(type))
+            && !IsPerItem(list) && operands.Any(IsPerItem)
             ? list
             : null;
+    }
 }

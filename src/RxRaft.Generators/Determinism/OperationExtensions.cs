@@ -36,6 +36,12 @@ internal static class OperationExtensions
     public static IOperation WithoutConversions(this IOperation operation) =>
         operation is IConversionOperation { OperatorMethod: null } conversion ? conversion.Operand.WithoutConversions() : operation;
 
+    /// <summary>Returns the operation that stands for a value after <c>?.</c>; the value itself if no <c>?.</c> follows it.</summary>
+    public static IOperation SkipNullCheck(this IOperation value) =>
+        value.Parent is IConditionalAccessOperation access && access.Operation == value
+            ? access.WhenNotNull.Descendants().FirstOrDefault(part => part is IConditionalAccessInstanceOperation) ?? value
+            : value;
+
     public static IEnumerable<IOperation> Ancestors(this IOperation operation)
     {
         for (var parent = operation.Parent; parent is not null; parent = parent.Parent) yield return parent;

@@ -8,6 +8,7 @@ namespace RxRaft.Generators;
 internal sealed class SourceCode(Compilation compilation, CancellationToken cancellation)
 {
     private readonly Dictionary<SyntaxTree, SemanticModel> models = [];
+    private readonly Dictionary<ISymbol, IReadOnlyList<IOperation>> references = new(SymbolEqualityComparer.Default);
 
     public IEnumerable<SyntaxTree> Files => compilation.SyntaxTrees;
 
@@ -74,19 +75,25 @@ internal sealed class SourceCode(Compilation compilation, CancellationToken canc
 
     public IEnumerable<SimpleNameSyntax> FindNames(string name) => Names[name];
 
-    /// <summary>Returns all places that read or write a field, a property, an event, a parameter or a local variable.</summary>
-    public IEnumerable<IOperation> FindReferences(ISymbol symbol)
+    /// <summary>Returns all places that use a member, a parameter or a local variable.</summary>
+    public IReadOnlyList<IOperation> FindReferences(ISymbol symbol)
     {
+        if (references.TryGetValue(symbol, out var known)) return known;
+
         var owner = symbol is ILocalSymbol or IParameterSymbol
             ? symbol.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax(cancellation).Ancestors()
                 .FirstOrDefault(node => node is MemberDeclarationSyntax and not GlobalStatementSyntax or CompilationUnitSyntax)
             : null;
-        return from name in FindNames(symbol.Name)
-               where owner is null || owner.Contains(name)
+        var names = owner?.DescendantNodes().OfType<SimpleNameSyntax>().Where(name => name.Identifier.ValueText == symbol.Name);
+        return references[symbol] =
+        [
+            .. from name in names ?? FindNames(symbol.Name)
                let isMember = (name.Parent as MemberAccessExpressionSyntax)?.Name == name || name.Parent is MemberBindingExpressionSyntax
-               let reference = GetOperation(isMember ? name.Parent! : name)
+               let node = isMember ? name.Parent! : name
+               let reference = GetOperation(symbol is IMethodSymbol && node.Parent is InvocationExpressionSyntax call ? call : node)
                where symbol.IsSame(reference?.GetMember())
-               select reference;
+               select reference,
+        ];
     }
 
     /// <summary>Returns the parameter that receives an argument, if its method has code in this project.</summary>

@@ -56,7 +56,7 @@ internal static class AnalyzedProject
     public static async Task<string[]> FindMessagesAsync(params string[] files) =>
         [.. (await AnalyzeAsync(files)).Select(warning => $"{warning.Id}: {warning.GetMessage(CultureInfo.InvariantCulture)}")];
 
-    /// <param name="files">One that begins with <c>// domain</c> has the option for a domain in a project of its own.</param>
+    /// <param name="files">A first line <c>// domain</c> or <c>// excluded</c> sets the option for a domain in its own project.</param>
     public static async Task<IEnumerable<Diagnostic>> AnalyzeAsync(params string[] files)
     {
         var trees = files.Append(Usings).Append(Types).Select((text, i) => CSharpSyntaxTree.ParseText(text, path: $"File{i}.cs"));
@@ -70,17 +70,17 @@ internal static class AnalyzedProject
 
     private sealed class EditorConfig : AnalyzerConfigOptionsProvider
     {
-        public override AnalyzerConfigOptions GlobalOptions { get; } = new Section(isDomain: false);
+        public override AnalyzerConfigOptions GlobalOptions { get; } = new Section(setting: null);
 
         public override AnalyzerConfigOptions GetOptions(SyntaxTree tree) =>
-            new Section(tree.ToString().StartsWith("// domain", StringComparison.Ordinal));
+            new Section(tree.ToString().Split('\n')[0] switch { "// domain" => "true", "// excluded" => "false", _ => null });
 
         public override AnalyzerConfigOptions GetOptions(AdditionalText textFile) => GlobalOptions;
     }
 
-    private sealed class Section(bool isDomain) : AnalyzerConfigOptions
+    private sealed class Section(string? setting) : AnalyzerConfigOptions
     {
         public override bool TryGetValue(string key, [NotNullWhen(true)] out string? value) =>
-            (value = isDomain && key == "rxraft_deterministic" ? "true" : null) is not null;
+            (value = key == "rxraft_deterministic" ? setting : null) is not null;
     }
 }

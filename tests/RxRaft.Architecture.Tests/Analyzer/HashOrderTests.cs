@@ -14,6 +14,11 @@ public sealed class HashOrderTests
             public static IEnumerable<Item> GetCheap(State state) => state.Items.Values.Where(item => item.Price < 5);
             public static IEnumerable<string> GetNames(State state) { foreach (var item in state.Items.Values) yield return item.Name; }
             public static IEnumerable<string> Trim(IEnumerable<string> names) => names.Select(name => name.Trim());
+            extension(IEnumerable<string> names)
+            {
+                public string Top => names.First();
+                public IEnumerable<string> Arrange() => names.Order();
+            }
             public static State Mail(this State state, string to) => state with { Mails = state.Mails.Add(to, default) };
             public static State Note(this State state, Item item) =>
                 state with { Items = state.Items.SetItem(item.Name, item with { Notes = item.Notes.Add(item.Name) }) };
@@ -38,6 +43,17 @@ public sealed class HashOrderTests
     [InlineData("(from tag in state.Tags select tag).ToList()", "(from tag in state.Tags orderby tag select tag).ToList()")]
     [InlineData("state.Tags.Except(state.Log.AsEnumerable()).ToList()", "state.Log.Except(state.Tags.AsEnumerable()).ToList()")]
     [InlineData("state.Log.SelectMany(_ => state.Tags).ToList()", "state.Log.SelectMany(_ => state.Tags).Count()")]
+    [InlineData("state.Tags.ToImmutableList()", "state.Tags.ToImmutableList().Sort(StringComparer.Ordinal)")]
+    [InlineData("state?.Tags.ToList()?.First()", "state?.Tags.ToList()?.Count")]
+    [InlineData("state.Tags.Skip(1).Any(tag => tag == Name)", "state.Tags.Skip(1).Any()")]
+    [InlineData("state.Tags.Count > 0 ? state.Tags.First() : null", "state.Tags.Count == 1 ? state.Tags.First() : null")]
+    [InlineData("state.Tags.First(tag => tag != Name)", "state.Items.Values.First(item => item.Notes.Contains(Name))")]
+    [InlineData("new Queue<string>(state.Tags).Dequeue()", "new Queue<string>(state.Tags).Count")]
+    [InlineData(
+        "state.Tags.Join(state.Log, a => a, b => b, (a, _) => a).ToList()",
+        "state.Log.Join(state.Tags, a => a, b => b, (a, _) => a).ToList()")]
+    [InlineData("ImmutableHashSet.Create(Name).First()", "ImmutableHashSet.Create(Guid.Empty).First()")]
+    [InlineData("new HashSet<int> { 1 }.First()", "ImmutableHashSet.Create(1).First()")]
     public Task Order_in_an_expression_is_reported(string faulty, string correct) => AssertFindsAsync(110, faulty, correct);
 
     [Theory]
@@ -47,6 +63,12 @@ public sealed class HashOrderTests
     [InlineData("new Item(Name, 0, 0, state.Tags.ToImmutableList())", "new Item(Name, state.Tags.Count(tag => tag != Name), 0, [])")]
     [InlineData("var all = state.Tags.ToList(); return (state, all);", "var all = state.Tags.ToList(); all.Sort(); return (state, all);")]
     [InlineData("state.Items.Keys", "(IReadOnlyCollection<string>)state.Tags")]
+    [InlineData(
+        "var all = state.Tags.AsEnumerable(); all = all.Distinct(); return (state, all.Take(2));",
+        "var all = state.Tags.AsEnumerable(); all = all.Order(); return (state, all.Take(2));")]
+    [InlineData(
+        "var tag = state.Tags.FirstOrDefault(); return (state, tag);",
+        "var tag = state.Tags.FirstOrDefault(); return (state, tag is { });")]
     public Task Stored_order_is_reported(string faulty, string correct) => AssertFindsAsync(110, faulty, correct);
 
     [Theory]
@@ -74,12 +96,22 @@ public sealed class HashOrderTests
     [InlineData(
         "state.Tags.Aggregate(state, (s, tag) => s.Mail(tag))" + Helpers,
         "state.Items.Values.Aggregate(state, (s, i) => s.Note(i))" + Helpers)]
+    [InlineData(
+        Loop + "state = state with { Log = [.. state.Log, item.Name] };",
+        Loop + "state = state with { Tags = [.. state.Tags, item.Name] };")]
+    [InlineData(
+        Loop + "if (item.Price > 0) { state = state.Note(item); break; }" + Helpers,
+        Loop + "if (item.Name == Name) { state = state.Note(item); break; }" + Helpers)]
+    [InlineData(
+        "var stock = new Item(Name, 9, 0, []); " + Loop + "if (item.Price < stock.Price) stock = stock with { Price = stock.Price - 1 };",
+        "var stock = new Item(Name, 9, 0, []); " + Loop + "stock = stock with { Price = stock.Price - item.Price };")]
     public Task Order_in_a_loop_is_reported(string faulty, string correct) => AssertFindsAsync(110, faulty, correct);
 
     [Theory]
     [InlineData("R.GetCheap(state).First()", "R.GetCheap(state).Count()")]
     [InlineData("R.GetNames(state).ToList()", "R.GetNames(state).Order().ToList()")]
     [InlineData("R.Trim(state.Tags).First()", "(R.Trim(state.Tags).Any(), R.Trim(state.Log).First())")]
+    [InlineData("state.Tags.AsEnumerable().Top", "state.Tags.AsEnumerable().Arrange().ToList()")]
     public Task Order_is_followed_through_calls(string faulty, string correct) =>
         AssertFindsAsync(110, faulty + Helpers, correct + Helpers);
 

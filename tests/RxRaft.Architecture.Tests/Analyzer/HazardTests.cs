@@ -6,6 +6,8 @@ namespace RxRaft.Architecture;
 /// <summary>What the analyzer reports. Each faulty line has a correct twin, which must get no warning.</summary>
 public sealed class HazardTests
 {
+    private const string Shared = " § class S { public static readonly List<int> All = []; ";
+
     private const string FixedTime =
         "§ class Fixed(DateTimeOffset now) : TimeProvider { public override DateTimeOffset GetUtcNow() => now; }";
 
@@ -64,6 +66,9 @@ public sealed class HazardTests
     [InlineData("TimeZoneInfo.FindSystemTimeZoneById(Name)", "TimeZoneInfo.CreateCustomTimeZone(Name, TimeSpan.Zero, Name, Name)")]
     [InlineData("context.WallClock > context.WallClock.Date.AddHours(9)", "context.WallClock > context.WallClock.UtcDateTime.Date")]
     [InlineData("new DateTimeOffset(new DateTime(2027, 1, 1))", "new DateTimeOffset(new DateTime(2027, 1, 1), TimeSpan.Zero)")]
+    [InlineData(
+        "var day = context.WallClock.Date; return (state, context.WallClock > day);",
+        "var day = context.WallClock.UtcDateTime.Date; return (state, context.WallClock > day);")]
     public Task Time_zone_is_reported(string faulty, string correct) => AssertFindsAsync(107, faulty, correct);
 
     [Theory]
@@ -72,6 +77,7 @@ public sealed class HazardTests
     [InlineData("state.GetHashCode()", "state.Equals(state)")]
     [InlineData(
         "HashCode.Combine(1, 2)", "new[] { new K() }.Distinct() § class K { public override int GetHashCode() => HashCode.Combine(1); }")]
+    [InlineData("Name.GetHashCode() == 1", "Name.GetHashCode() == state.Log[0].GetHashCode() && Name == state.Log[0]")]
     public Task Hash_code_is_reported(string faulty, string correct) => AssertFindsAsync(108, faulty, correct);
 
     [Theory]
@@ -103,6 +109,17 @@ public sealed class HazardTests
     [InlineData(
         "S.Raise(); § static class S { static event Action Done; public static void Raise() => Done(); static void F() => Done += F; }",
         "S.Done(); § static class S { public static readonly Action Done = () => { }; }")]
+    [InlineData(
+        "S.All.Count § class S { public static readonly List<int> All = []; public static void Add(int n) => All.Add(n); }",
+        "S.All.Count § class S { public static readonly List<int> All = []; static S() => F(1); static void F(int n) => All.Add(n); }")]
+    [InlineData("S.All.Count" + Shared + "static void F() { var all = All; all.Add(1); } }", "S.All.Count" + Shared + "}")]
+    [InlineData("S.All.Count" + Shared + "static void F() => All?.Add(1); }", "S.All.Add(1);" + Shared + "}")]
+    [InlineData(
+        "S.All.Count" + Shared + "static void F() => G(All); static void G(List<int> all) => all.Clear(); }",
+        "S.All.Count" + Shared + "static void F() => G(All); static void G(List<int> all) => all = []; }")]
+    [InlineData(
+        "S.All.Count" + Shared + "static List<int> Same => All; static void F() => Same.Clear(); }",
+        "S.All.Count" + Shared + "static List<int> Copy => [.. All]; static void F() => Copy.Clear(); }")]
     public Task Static_data_is_reported_if_it_can_change(string faulty, string correct) => AssertFindsAsync(109, faulty, correct);
 
     [Theory]
@@ -121,6 +138,17 @@ public sealed class HazardTests
             static void Start(ILogger log) => Log = log;
         }
         """));
+
+    [Fact]
+    public Task Fallback_is_reported_only_if_a_caller_needs_it()
+    {
+        const string Rule = " § class R { public static DateTimeOffset At(DateTimeOffset? time = null) => time ?? DateTime.UtcNow; }";
+        return AssertFindsAsync(101, "R.At()" + Rule, "R.At(context.WallClock)" + Rule);
+    }
+
+    [Fact]
+    public Task Named_culture_is_reported() => AssertFindsAsync(
+        105, "Name.Equals(Name, StringComparison.CurrentCultureIgnoreCase)", "Name.Equals(Name, StringComparison.OrdinalIgnoreCase)");
 
     [Fact]
     public async Task Logged_value_is_reported_if_the_outcome_has_it_too() =>
