@@ -352,12 +352,18 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public IDisposable Schedule(TimeSpan delay, Action action) => scheduler.Schedule(delay, action);
 
     /// <summary>Stops all nodes. Messages in flight are not delivered, and no further events are published.</summary>
-    /// <exception cref="PropertyViolationException">A service has failed, and no other call has reported it.</exception>
+    /// <exception cref="PropertyViolationException">
+    /// A service has failed, and no other call has reported it. Or the last state cannot be stored in a snapshot.
+    /// </exception>
     public void Dispose()
     {
         try
         {
             Hosts?.Settle();
+            if (Violation is not null) return;
+
+            determinism.CheckLastStates();
+            if (Violation is { } unstorable) throw unstorable;
         }
         finally
         {

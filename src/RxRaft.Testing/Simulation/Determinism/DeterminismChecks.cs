@@ -5,7 +5,12 @@ namespace RxRaft.Testing;
 /// <summary>Connects the nodes of a cluster to one <see cref="DeterminismCheck{TState}"/> per state machine.</summary>
 internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMachineDecorator
 {
-    private readonly Dictionary<object, object> checks = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<object, ISharedCheck> checks = new(ReferenceEqualityComparer.Instance);
+
+    private interface ISharedCheck
+    {
+        void CheckLastState();
+    }
 
     /// <summary>False for the state machine with which RxRaft tests itself: the time is better spent on more seeds.</summary>
     public static bool IsNeeded(object stateMachine) => stateMachine is not KeyValueStateMachine;
@@ -31,6 +36,12 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
         checks.Clear();
     }
 
+    /// <summary>Checks that the last states can be stored. With a large state, the commands that led there may have been skipped.</summary>
+    public void CheckLastStates()
+    {
+        foreach (var check in checks.Values) check.CheckLastState();
+    }
+
     public RaftStateMachine<TState> Decorate<TState>(NodeId node, RaftStateMachine<TState> stateMachine)
     {
         if (!IsNeeded(stateMachine)) return stateMachine;
@@ -41,7 +52,7 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
     }
 
     /// <summary>The first node that comes to a command checks it. Every other node, and every replay, must agree with that one.</summary>
-    private sealed class SharedCheck<TState>(RaftStateMachine<TState> stateMachine, ClusterProperties properties)
+    private sealed class SharedCheck<TState>(RaftStateMachine<TState> stateMachine, ClusterProperties properties) : ISharedCheck
     {
         /// <summary>A check reads the whole state. So one entry is skipped per this number of values in the state.</summary>
         private const int ValuesPerEntry = 1_000;
@@ -54,12 +65,14 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
 
         private readonly Dictionary<LogIndex, (NodeId, DeterminismCheck<TState>.Execution)> firstExecutions = [];
         private LogIndex nextCheck;
+        private (LogIndex Index, TState State) lastSkipped;
 
         public (TState State, RaftResult Result) Apply(NodeId node, TState state, ICommand<TState> command, ApplyContext context)
         {
             var isKnown = firstExecutions.TryGetValue(context.Index, out var first);
-            if (properties.Violation.IsSome || (!isKnown && context.Index < nextCheck)) return stateMachine.Apply(state, command, context);
+            if (properties.Violation.IsSome) return stateMachine.Apply(state, command, context);
             if (isKnown) return check.ApplyAgain(first, node, state, command, context).GetOutput();
+            if (context.Index < nextCheck) return ApplyUnchecked(state, command, context);
 
             var execution = check.Apply(state, command, context);
             firstExecutions.Add(context.Index, (node, execution));
@@ -68,6 +81,18 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
         }
 
         public TState Change(TState state, Func<TState, TState> change, string method) => check.Change(state, change, method);
+
+        public void CheckLastState()
+        {
+            if (lastSkipped.Index > LogIndex.Zero) check.CheckStorage(lastSkipped.State);
+        }
+
+        private (TState State, RaftResult Result) ApplyUnchecked(TState state, ICommand<TState> command, ApplyContext context)
+        {
+            var output = stateMachine.Apply(state, command, context);
+            if (context.Index > lastSkipped.Index) lastSkipped = (context.Index, output.State);
+            return output;
+        }
     }
 
     private sealed class CheckedStateMachine<TState>(NodeId node, RaftStateMachine<TState> stateMachine, SharedCheck<TState> check)

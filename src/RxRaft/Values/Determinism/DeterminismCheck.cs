@@ -70,6 +70,12 @@ internal sealed class DeterminismCheck<TState>(
         return changed;
     }
 
+    /// <summary>Checks only that a state can be written into a snapshot, and read back.</summary>
+    public void CheckStorage(TState state)
+    {
+        if (Evaluate(() => FindStorageProblem(state)) is { } problem) report($"no snapshot can have the last state: {problem}");
+    }
+
     private (ulong Digest, bool MayRepeat) ComputeDigest(TState state)
     {
         if (depth == CheckDepth.AllStates) return (ValueDigest.Compute(GetComparedValue(state)), true);
@@ -104,11 +110,13 @@ internal sealed class DeterminismCheck<TState>(
                 + "Sort their items, or use a sorted collection; for strings, with StringComparer.Ordinal";
 
         var restored = Restore(execution.Before).Copy;
-        var dependence = ValueDigest.Inspect(GetComparedValue(execution.After), "state").MachineDependence;
-        if ((dependence ?? Restore(execution.After).Problem) is { } problem) return $"makes a state that no snapshot can have: {problem}";
-
-        return RepeatOnAnotherMachine(execution, restored, command, context);
+        return FindStorageProblem(execution.After) is { } problem
+            ? $"makes a state that no snapshot can have: {problem}"
+            : RepeatOnAnotherMachine(execution, restored, command, context);
     }
+
+    private string? FindStorageProblem(TState state) =>
+        ValueDigest.Inspect(GetComparedValue(state), "state").MachineDependence ?? Restore(state).Problem;
 
     private string? RepeatOnAnotherMachine(Execution execution, TState restored, ICommand<TState> command, ApplyContext context)
     {

@@ -39,6 +39,17 @@ public sealed class DeterminismCheckTests
         Run(ImmutableDictionary<string, Rating>.Empty, (state, key) => (state.Add(key, new(key == "d" ? double.NaN : 1)), 0)));
 
     [Fact]
+    public void NaN_in_a_large_state_is_reported_at_the_end_if_its_command_was_not_checked()
+    {
+        var ratings = Enumerable.Range(0, 5_000).ToImmutableDictionary(number => $"{number}", _ => new Rating(1));
+
+        var violation = Assert.Throws<PropertyViolationException>(
+            () => Run(ratings, (state, key) => (state.Add(key, new(key == "d" ? double.NaN : 1)), 0)));
+
+        Assert.Contains("the last state: state[].Value.Average cannot be written", violation.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Derived_type_that_is_not_listed_is_reported_with_its_member() => Assert.Matches(
         """\("a"\) makes a state that no snapshot can have: state\[\] cannot be written: .* add \[JsonDerivedType""",
         Run(ImmutableList<Rating>.Empty, (state, _) => (state.Add(new VerifiedRating(1)), 0)));
