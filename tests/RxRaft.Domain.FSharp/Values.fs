@@ -34,6 +34,18 @@ type Order = { Status: Status; Color: Color; Outcome: Result<int, string>; ById:
 
 type Answer = { Outcome: Result<int, string> }
 
+[<RxRaft.RaftCommand("clear")>]
+type Clear =
+    { Reason: string }
+
+    interface RxRaft.ICommand<Line, unit> with
+        member _.Apply(line, _) = struct ({ line with Count = 0 }, ())
+
+type Lines() =
+    inherit RxRaft.RaftStateMachine<Line>()
+
+    override _.InitialState = { Product = "tea"; Count = 2 }
+
 type Counter = { mutable Count: int }
 
 type Buffer = { Items: int array }
@@ -44,7 +56,7 @@ type Holder =
 
 type Edit = { NewNote: string option option }
 
-let converters () = JsonFSharpOptions.Default().ToJsonSerializerOptions()
+let converters () = JsonFSharpOptions.Default().WithTypes(JsonFSharpTypes.Minimal).ToJsonSerializerOptions()
 
 let private tea = { Product = "tea"; Count = 2 }
 

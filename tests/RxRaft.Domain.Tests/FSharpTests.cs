@@ -11,6 +11,20 @@ public sealed class FSharpTests
     public void Ledger_of_the_README_runs() => Assert.Equal((70, 30), FSharp.Ledger.transferDuringCrash());
 
     [Fact]
+    public void Command_can_return_unit()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Lines());
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        var leader = cluster.AwaitLeader();
+        var client = cluster.GetClient<Line>(cluster.Nodes.First(node => node != leader));
+
+        cluster.Await(client.ProposeAsync(new Clear("sold"), "key"));
+        cluster.Await(cluster[leader].TakeSnapshotAsync());
+
+        Assert.Equal(0, cluster.Await(client.ReadStateAsync()).Count);
+    }
+
+    [Fact]
     public void Mutable_field_is_refused() => Assert.Contains(
         "state.Count can be assigned: remove 'mutable'", FindRefusal(new Counter(0)), StringComparison.Ordinal);
 

@@ -20,6 +20,9 @@ internal static class LanguageTypes
     public static bool IsFSharpUnion(Type type) =>
         GetFSharpKind(type) == UnionFlag && FindOptionValue(type) is null && type.Namespace != "Microsoft.FSharp.Collections";
 
+    /// <summary>Whether it is <c>unit</c>, whose only value is null.</summary>
+    public static bool IsFSharpUnit(Type type) => type is { Namespace: "Microsoft.FSharp.Core", Name: "Unit" };
+
     /// <summary>Returns the type within an <c>option</c> or a <c>voption</c>; null for any other type.</summary>
     public static Type? FindOptionValue(Type type) =>
         type is { Namespace: "Microsoft.FSharp.Core", Name: "FSharpOption`1" or "FSharpValueOption`1" }

@@ -97,7 +97,7 @@ internal sealed class JsonContractCheck
 
     private void CheckType(Type type, string path)
     {
-        if (!visited.Add(type)) return;
+        if (!visited.Add(type) || LanguageTypes.IsFSharpUnit(type)) return;
 
         try
         {
@@ -145,8 +145,9 @@ internal sealed class JsonContractCheck
                 + "use an abstract or closed record, and list its cases with [JsonDerivedType], "
                 + "or add a JsonConverter that writes the name of the case"
         : LanguageTypes.IsFSharpUnion(type)
-            ? "is an F# union: add the package FSharp.SystemTextJson, "
-                + "and pass JsonFSharpOptions.Default().ToJsonSerializerOptions() to the constructor of RaftStateMachine"
+            ? "is an F# union: add the package FSharp.SystemTextJson, and pass "
+                + "JsonFSharpOptions.Default().WithTypes(JsonFSharpTypes.Minimal).ToJsonSerializerOptions() "
+                + "to the constructor of RaftStateMachine"
         : null;
 
     private void CheckOption(Type value, string path)
