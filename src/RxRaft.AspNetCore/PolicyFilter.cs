@@ -48,7 +48,7 @@ internal sealed class PolicyFilter(string? name, AuthorizationPolicy? policy) : 
     {
         if (policy is null)
             return Problems.Create(StatusCodes.Status403Forbidden,
-                $"This endpoint is disabled: pass an {nameof(RaftEndpointOptions.OperatorPolicy)} to MapRaft");
+                $"This endpoint is disabled: pass an {nameof(RaftEndpointOptions.OperatorPolicy)} to MapRaft, or use AddOperatorServer");
 
         var http = context.HttpContext;
         var result = await EvaluateAsync(http, policy).ConfigureAwait(false);

@@ -57,6 +57,8 @@ internal sealed class StateReader<TState>(StateMachineNode<TState> node) : State
         var query = queries.Find(query => query.Name == name) ?? throw new BadHttpRequestException(queries is []
             ? $"The state machine '{node.Definition.Name}' has no queries: make each one a public static member of its class"
             : $"There is no query '{name}'. The queries are: {string.Join(", ", queries.Select(query => query.Name).Order())}");
+        if (query.HasBinaryArgument(node.Queries.Serializers))
+            throw new BadHttpRequestException($"The argument of the query '{name}' has a serializer of its own: call it from your code");
 
         // A shell removes the quotes around a string or an id.
         string[] spellings = argument is null ? [""] : [argument, $"\"{JsonEncodedText.Encode(argument)}\""];

@@ -31,11 +31,16 @@ internal static class CommandExtensions
         new("--state-machine") { HelpName = "name", Description = "Which state machine; by default main." };
 
     /// <summary>Creates the option that selects lines by a text, for <see cref="Matches"/>.</summary>
-    public static Option<string> CreateSearchOption() =>
-        new("--search") { HelpName = "text", Description = "Show only the commands that contain this text, such as an id. The search is case-insensitive." };
+    public static Option<string> CreateSearchOption() => new("--search")
+    {
+        HelpName = "text",
+        Description = "Show only the commands that contain this text, such as an id. The search is case-insensitive.",
+    };
 
+    /// <summary>Whether a line contains a text as it is, or with the escapes that it has in JSON.</summary>
     /// <param name="search">Null for all lines.</param>
-    public static bool Matches(string line, string? search) => line.Contains(search ?? "", StringComparison.OrdinalIgnoreCase);
+    public static bool Matches(string line, string? search) => search is null || line.Contains(search, StringComparison.OrdinalIgnoreCase)
+        || line.Contains(StoredText.Escape(search), StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Parses the id of a node: <c>2</c>, or <c>S2</c> as in the logs.</summary>
     public static NodeId ParseId(string text) =>

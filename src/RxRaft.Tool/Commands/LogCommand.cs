@@ -66,7 +66,8 @@ internal static class LogCommand
             var entry = log[new(index)];
             var ((kind, content), command) = (Describe(entry), entry.Payload as Payload.Command);
             if (command is { WallClock: not 0 }) clock = command.WallClock;
-            if (!Matches(content, search)) continue;
+            if (!Matches(content, search) && !(command is not null && Matches(Encoding.UTF8.GetString(command.Bytes.Span), search)))
+                continue;
 
             var time = command is null || clock == 0 ? null : StoredText.FormatTime(clock * TimeSpan.TicksPerMillisecond);
             output.PrintItem(

@@ -35,6 +35,9 @@ public abstract class RaftQuery
 
     /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
     internal abstract Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument, QuerySerializers serializers);
+
+    /// <summary>Whether the argument is a number or another struct in a format that could take a typed text for its bytes.</summary>
+    internal virtual bool HasBinaryArgument(QuerySerializers serializers) => false;
 }
 
 /// <summary>A named function of the state. Nodes and clients share its definition; only the argument and the result are sent.</summary>
@@ -176,6 +179,9 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
         var value = serializers.ForArgument(this).ReadRequest(argument);
         return (state, writer) => serializers.ForResult(this).Serialize(Read((TState)state!, value), writer);
     }
+
+    internal override bool HasBinaryArgument(QuerySerializers serializers) => typeof(TArgument).IsValueType
+        && typeof(TArgument) != typeof(Unit) && serializers.ForArgument(this) is not SystemTextJsonSerializer<TArgument>;
 
     private RaftQuery<TState, TArgument, TResult> Add(ChangeRule rule)
     {

@@ -18,6 +18,9 @@ internal static class StoredText
         MaxDepth = 2 * MaxDepth,
     };
 
+    /// <summary>Returns a text as <see cref="Readable"/> writes it between quotes.</summary>
+    public static string Escape(string text) => JsonValue.Create(text).ToJsonString(Readable)[1..^1];
+
     /// <summary>Returns a time in UTC, such as <c>2027-01-05T09:30:00.250Z</c>.</summary>
     public static string FormatTime(long utcTicks) =>
         new DateTime(utcTicks).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);

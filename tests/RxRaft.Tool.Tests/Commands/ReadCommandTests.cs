@@ -39,10 +39,11 @@ public sealed class ReadCommandTests : IAsyncLifetime
     {
         await StartAsync();
 
-        (await RunAsync("query", "cuont")).Fails(ExitCode.Usage, "The queries are: above, count, total");
+        (await RunAsync("query", "cuont")).Fails(ExitCode.Usage, "The queries are: above, count, plus, total");
         (await RunAsync("query", "count")).Fails(ExitCode.Usage, "needs an argument");
         (await RunAsync("query", "total", "1")).Fails(ExitCode.Usage, "has no argument");
         (await RunAsync("query", "above", "{")).Fails(ExitCode.Usage, "cannot read the argument");
+        (await RunAsync("query", "plus", "7")).Fails(ExitCode.Usage, "has a serializer of its own");     // it would be read as 0x37
         (await RunAsync("query", "count", "nobody")).Fails(ExitCode.Refused, "the query 'count' has failed");
         (await RunAsync("feed", "--state-machine", "locks")).Fails(ExitCode.Refused, "has no state machine 'locks'");
     }
@@ -64,6 +65,15 @@ public sealed class ReadCommandTests : IAsyncLifetime
         Assert.All(lines, line => Assert.Equal((ulong)line["index"]!, FeedPosition.Parse((string)line["position"]!).Index.Value));
         Assert.Contains("is complete", run.Errors, StringComparison.Ordinal);
         Assert.EndsWith($$"""add {"Cart":"{{name}}","Count":3} => 5""", Assert.Single((await RunAsync("feed", "--last", "1")).Lines));
+    }
+
+    [Fact]
+    public async Task Search_finds_a_text_that_JSON_escapes()
+    {
+        await StartAsync();
+        await AddAsync((@"shop\ada", 1), ("bob", 1));
+
+        Assert.Single((await RunAsync("feed", "--search", @"shop\ada")).Lines);
     }
 
     [Fact]
@@ -163,11 +173,13 @@ public sealed class ReadCommandTests : IAsyncLifetime
         public (Carts, bool) Apply(Carts carts, ApplyContext context) => (new(carts.Counts.Clear()), true);
     }
 
-    private sealed class Shop : RaftStateMachine<Carts>, ISerializer<Clear>
+    private sealed class Shop : RaftStateMachine<Carts>, ISerializer<Clear>, ISerializer<byte>
     {
         public static readonly RaftQuery<Carts, string, int> Count = new("count", (carts, cart) => carts.Counts[cart]);
 
         public static readonly RaftQuery<Carts, int> Total = new("total", carts => carts.Counts.Values.Sum());
+
+        public static readonly RaftQuery<Carts, byte, int> Plus = new("plus", (carts, more) => carts.Counts.Count + more);
 
         public static readonly RaftQuery<Carts, Threshold, string[]> Above =
             new("above", (carts, limit) => [.. carts.Counts.Keys.Where(cart => carts.Counts[cart] > limit.Count)]);
@@ -177,6 +189,10 @@ public sealed class ReadCommandTests : IAsyncLifetime
         public void Serialize(Clear value, IBufferWriter<byte> writer) => writer.Write([(byte)0xFF, value.Reason]);
 
         public Clear Deserialize(ReadOnlyMemory<byte> bytes) => new(bytes.Span[1]);
+
+        public void Serialize(byte value, IBufferWriter<byte> writer) => writer.Write([value]);
+
+        byte ISerializer<byte>.Deserialize(ReadOnlyMemory<byte> bytes) => bytes.Span[0];
 
         protected override ISerializer<T>? CreateSerializer<T>() => this as ISerializer<T>;
     }
