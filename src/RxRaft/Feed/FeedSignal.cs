@@ -30,9 +30,10 @@ internal sealed class FeedSignal(ObserverScheduler scheduler)
         if (Version != seenVersion) Wake();
     }
 
-    public void Cancel(Action action)
+    /// <returns>Whether the action was still waiting.</returns>
+    public bool Cancel(Action action)
     {
-        lock (gate) waiters?.Remove(action);
+        lock (gate) return waiters?.Remove(action) == true;
     }
 
     private void Wake()

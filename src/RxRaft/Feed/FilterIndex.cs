@@ -63,7 +63,22 @@ internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICo
 
         if (!page.IsAtEnd) feed.Observers.Run(IndexNextPage);
         else if (page.Commands.Count > 0) feed.Observers.RunAfterPause(IndexNextPage);
-        else feed.Signal.Wait(version, IndexNextPage);
+        else Wait(version);
+    }
+
+    private void Wait(long version)
+    {
+        feed.Signal.Wait(version, IndexNextPage);
+        EndWaitIfUnused();
+    }
+
+    /// <summary>Lets the index remove itself when its last subscriber has left. Without a quorum, no signal would come.</summary>
+    private void EndWaitIfUnused()
+    {
+        lock (gate)
+            if (keys.Count > 0) return;
+
+        if (feed.Signal.Cancel(IndexNextPage)) feed.Observers.Run(IndexNextPage);
     }
 
     /// <summary>Returns each key of each command, with the entry before that command.</summary>
@@ -155,6 +170,8 @@ internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICo
                 if (place.List is { Count: 1 }) index.keys.Remove(key);
                 place.List?.Remove(place);
             }
+
+            index.EndWaitIfUnused();
         }
     }
 }

@@ -23,9 +23,7 @@ public sealed class QueryMemoryTests
         var client = node.GetClient<Wallets>();
         var captured = UseNewFilter(client, scheduler);
 
-        client.ProposeAsync(new Pay(1));
-        scheduler.AdvanceBy(TimeSpan.FromSeconds(2));
-        GC.Collect();
+        GC.Collect();       // no command follows, as without a quorum
 
         Assert.False(captured.IsAlive);
         node.StopImmediately();
