@@ -314,6 +314,16 @@ public sealed class ServiceLifetimeTests
     }
 
     [Fact]
+    public void Cluster_whose_first_start_fails_is_disposed()
+    {
+        var cluster = CreateCluster(_ => { });
+
+        Assert.Throws<InvalidOperationException>(cluster.Start);
+
+        Assert.Throws<ObjectDisposedException>(() => cluster.Stop(cluster.Nodes[0]));
+    }
+
+    [Fact]
     public void Registration_without_a_node_is_rejected()
     {
         using var cluster = CreateCluster(_ => { });

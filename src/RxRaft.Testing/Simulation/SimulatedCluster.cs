@@ -35,6 +35,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     private Option<CrashPoint> crashPoint;
     private Term lastLeaderTerm;
     private bool isInRunFor;
+    private bool hasStarted;
 
     /// <summary>Creates a cluster. No node runs before <see cref="Start"/>.</summary>
     /// <param name="options">The nodes, their settings, and the faults of network, storage and clocks.</param>
@@ -172,9 +173,20 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public void WipeStorage(NodeId node) => Disturb(node).WipeStorage();
 
     /// <summary>Starts every node that is not running.</summary>
+    /// <remarks>If the first call throws, it disposes the cluster, because a <c>using</c> of its result never gets it.</remarks>
     public SimulatedCluster Start()
     {
-        foreach (var node in Nodes.Where(node => !IsRunning(node)).ToList()) Restart(node);
+        try
+        {
+            foreach (var node in Nodes.Where(node => !IsRunning(node)).ToList()) Restart(node);
+        }
+        catch (Exception) when (!hasStarted)
+        {
+            Release();
+            throw;
+        }
+
+        hasStarted = true;
         return this;
     }
 
@@ -367,10 +379,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         }
         finally
         {
-            foreach (var node in RunningNodes) nodesById[node].Close();
-            Hosts?.Dispose();
-            Idle.Dispose();
-            events.OnCompleted();
+            Release();
         }
     }
 
@@ -470,6 +479,14 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         throw new LivenessException(
             TextFormat.Invariant($"The task has not completed within {limit.TotalSeconds} s of virtual time, seed {Seed}. ")
             + "Check that its process still runs and reaches a majority of the nodes, or pass a longer limit");
+    }
+
+    private void Release()
+    {
+        foreach (var node in RunningNodes) nodesById[node].Close();
+        Hosts?.Dispose();
+        Idle.Dispose();
+        events.OnCompleted();
     }
 
     /// <summary>A test that advances its scheduler itself must not pass despite a violation.</summary>
