@@ -21,4 +21,12 @@ builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("RxR
 
 var app = builder.Build();
 app.MapPrometheusScrapingEndpoint();
-app.Run();
+var stopping = app.Lifetime.ApplicationStopping;
+try
+{
+    app.Run();
+}
+catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+{
+    // The server was stopped while it waited for a quorum. That is no failure.
+}
