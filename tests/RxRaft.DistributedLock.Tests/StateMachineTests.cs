@@ -22,8 +22,7 @@ public sealed class StateMachineTests
     [Trait(Category.Name, Category.Slow)]
     public void Results_are_linearizable_in_a_swarm(int seed)
     {
-        var machine = new CountedTime();
-        var workload = new Workload<LockTable>(machine, Generate) { Model = new GuidedModel(machine) };
+        var workload = new Workload<LockTable>(new CountedTime(), Generate) { Model = new ListModel() };
 
         Assert.Null(new WorkloadSwarm<LockTable>(workload).Run((ulong)seed).Failure);
     }
@@ -305,37 +304,15 @@ public sealed class StateMachineTests
 
     private sealed class CountedTime() : RaftStateMachine<LockTable>(LockJson.WithLeases)
     {
-        private readonly System.Collections.Generic.HashSet<(int StateHash, ICommand<LockTable> Command)> applied = [];
-
         public override LockTable InitialState => Machine.InitialState;
 
         public override object GetComparedValue(LockTable state) => Machine.GetComparedValue(state);
 
         public override (LockTable State, TResult Result) Apply<TResult>(
-            LockTable state, ICommand<LockTable, TResult> command, ApplyContext context)
-        {
-            applied.Add((SimulatedLocks.TableComparer.GetHashCode(state), command));
-            return Machine.Apply(state, command, new() { FeatureLevel = context.FeatureLevel, ElapsedTime = GetTime(state) });
-        }
+            LockTable state, ICommand<LockTable, TResult> command, ApplyContext context) =>
+            Machine.Apply(state, command, new() { FeatureLevel = context.FeatureLevel, ElapsedTime = GetTime(state) });
 
         protected override ISerializer<T>? CreateSerializer<T>() => ((ISerializerSource)Machine).CreateSerializer<T>();
-
-        public bool HasApplied(LockTable state, ICommand<LockTable> command) =>
-            applied.Contains((SimulatedLocks.TableComparer.GetHashCode(state), command));
-    }
-
-    /// <summary>The list model, but only with steps that a node has taken. That can make the check fail, and never makes it pass.</summary>
-    /// <remarks>All locks share the counter, so the search cannot be split by name, and would take minutes without this help.</remarks>
-    private sealed class GuidedModel(CountedTime machine) : IWorkloadModel<LockTable>
-    {
-        private readonly ListModel model = new();
-
-        public LockTable InitialState => model.InitialState;
-
-        public IEqualityComparer<LockTable> StateComparer => model.StateComparer;
-
-        public (LockTable State, object? Result) Apply(LockTable state, ICommand<LockTable> command) =>
-            machine.HasApplied(state, command) ? model.Apply(state, command) : (state, new LockResult.Rejected("no client gets this"));
     }
 
     /// <summary>The rules on a plain list, without indexes: a request holds its lock if it is compatible with all earlier ones.</summary>

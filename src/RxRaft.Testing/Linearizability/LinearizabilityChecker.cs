@@ -25,37 +25,13 @@ public static class LinearizabilityChecker
     /// attempts on every computer.
     /// </param>
     public static LinearizabilityResult<TCommand, TResult> Check<TState, TCommand, TResult>(
-        History<TCommand, TResult> history, ISequentialModel<TState, TCommand, TResult> model, long maxAttempts = DefaultMaxAttempts) =>
-        Search(history, model, maxAttempts, possibleResults: null);
-
-    /// <summary>Like <see cref="Check"/>, but an undecided search is repeated with the results that the system really computed.</summary>
-    /// <remarks>
-    /// Many unanswered additions to one sum have too many subsets to try, but few of those lead to a real result. The hint cannot hide a
-    /// violation: only an order that explains the history ends the second search with a decision.
-    /// </remarks>
-    internal static LinearizabilityResult<TCommand, TResult> CheckWithHint<TState, TCommand, TResult>(
-        History<TCommand, TResult> history, ISequentialModel<TState, TCommand, TResult> model, IEnumerable<TResult> computedResults,
-        long maxAttempts = DefaultMaxAttempts)
-    {
-        var result = Check(history, model, maxAttempts);
-        if (result is not LinearizabilityResult<TCommand, TResult>.Undecided) return result;
-
-        var hinted = Search(history, model, maxAttempts, computedResults.ToHashSet(ValueComparer<TResult>.Default));
-        return hinted is LinearizabilityResult<TCommand, TResult>.Linearizable ? hinted : result;
-    }
-
-    private static LinearizabilityResult<TCommand, TResult> Search<TState, TCommand, TResult>(
-        History<TCommand, TResult> history, ISequentialModel<TState, TCommand, TResult> model, long maxAttempts,
-        IReadOnlySet<TResult>? possibleResults)
+        History<TCommand, TResult> history, ISequentialModel<TState, TCommand, TResult> model, long maxAttempts = DefaultMaxAttempts)
     {
         var orders   = new List<IReadOnlyList<Operation<TCommand, TResult>>>();
         var attempts = 0L;
         foreach (var part in PartitionOperations(history.Operations, model))
         {
-            var search = new LinearizabilitySearch<TState, TCommand, TResult>(model, part, maxAttempts - attempts)
-            {
-                PossibleResults = possibleResults,
-            };
+            var search = new LinearizabilitySearch<TState, TCommand, TResult>(model, part, maxAttempts - attempts);
             var result = search.Run();
             attempts += search.Attempts;
             if (result is LinearizabilityResult<TCommand, TResult>.Undecided)

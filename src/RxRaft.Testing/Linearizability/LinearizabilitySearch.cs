@@ -61,9 +61,6 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
         visitedStates         = new(new SearchStateComparer(model.StateComparer));
     }
 
-    /// <summary>An unanswered operation is placed only where it has one of these results. Null allows every result.</summary>
-    public IReadOnlySet<TResult>? PossibleResults { get; init; }
-
     /// <summary>How often the search has tried to place an operation.</summary>
     public long Attempts { get; private set; }
 
@@ -152,8 +149,7 @@ internal sealed class LinearizabilitySearch<TState, TCommand, TResult>
         var isUnanswered = number >= answeredCount;
         var (nextState, result) = model.Apply(state, operation.Command);
         if (operation.Outcome is OperationOutcome<TResult>.Returned(var actualResult, _)
-                ? !ValueComparer<TResult>.Default.Equals(result, actualResult)
-                : PossibleResults?.Contains(result) == false)
+            && !ValueComparer<TResult>.Default.Equals(result, actualResult))
             return false;
 
         var isStateUnchanged = model.StateComparer.Equals(nextState, state);

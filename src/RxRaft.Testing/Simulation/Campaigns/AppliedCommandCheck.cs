@@ -35,12 +35,20 @@ internal sealed class AppliedCommandCheck<TState>(RaftStateMachine<TState> state
         return result;
     }
 
-    /// <summary>Checks a history. Only an independent model without timers allows a search that ignores the order of the log.</summary>
+    /// <summary>Checks a history against the order of the log.</summary>
+    /// <remarks>
+    /// A search for any order can take minutes, so it only follows a failure, which it explains better. It needs a model, and no timers.
+    /// </remarks>
     public LinearizabilityResult<ICommand<TState>, object?> CheckLinearizability(
-        History<ICommand<TState>, object?> history, Workload<TState> definition) =>
-        definition.Model is { } model && timerCommands.Count == 0
-            ? LinearizabilityChecker.CheckWithHint(RemoveUnapplied(history), new WorkloadModel<TState>(model), results.Values)
-            : new LogOrderCheck<TState>(definition, this).Check(history);
+        History<ICommand<TState>, object?> history, Workload<TState> definition)
+    {
+        var result = new LogOrderCheck<TState>(definition, this).Check(history);
+        if (result is LinearizabilityResult<ICommand<TState>, object?>.Linearizable) return result;
+        if (definition.Model is not { } model || timerCommands.Count > 0) return result;
+
+        var searched = LinearizabilityChecker.Check(RemoveUnapplied(history), new WorkloadModel<TState>(model));
+        return searched is LinearizabilityResult<ICommand<TState>, object?>.Undecided ? result : searched;
+    }
 
     /// <summary>Records the command of a timer, which may be applied any number of times.</summary>
     public void AddTimer(ICommand<TState> command) => timerCommands.Add(GetAppliedBytes(command));
@@ -78,7 +86,7 @@ internal sealed class AppliedCommandCheck<TState>(RaftStateMachine<TState> state
     /// <remarks>
     /// The search for an order would try all subsets of them. Of equal commands the earliest stay, because they can replace the later ones.
     /// </remarks>
-    public History<ICommand<TState>, object?> RemoveUnapplied(History<ICommand<TState>, object?> history)
+    private History<ICommand<TState>, object?> RemoveUnapplied(History<ICommand<TState>, object?> history)
     {
         var (appliedCounts, unapplied) = (applied.Values.CountBy(GetAppliedBytes).ToDictionary(), Set<int>());
         foreach (var same in history.Operations.GroupBy(operation => GetBytes(operation.Command)))
