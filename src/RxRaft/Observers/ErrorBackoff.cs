@@ -47,11 +47,9 @@ internal sealed class ErrorBackoff(ObserverScheduler threads)
         public IDisposable Subscribe(IObserver<T> observer) => source.Subscribe(new PacedObserver<T>(owner, observer, key));
     }
 
-    private sealed class PacedObserver<T>(ErrorBackoff owner, IObserver<T> observer, object key) : IObserver<T>, IObserverWrapper
+    private sealed class PacedObserver<T>(ErrorBackoff owner, IObserver<T> observer, object key) : IObserver<T>
     {
         private readonly Task? backoff = owner.FindBackoff(key);
-
-        public object Inner => observer;
 
         public void OnNext(T value) => observer.OnNext(value);
 

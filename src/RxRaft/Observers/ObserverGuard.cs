@@ -32,10 +32,8 @@ internal static class ObserverGuard
     }
 
     private sealed class GuardedObserver<T>(IObserver<T> observer, SingleAssignmentDisposable subscription, Action<Exception> report)
-        : IObserver<T>, IObserverWrapper
+        : IObserver<T>
     {
-        public object Inner => observer;
-
         public void OnNext(T value)
         {
             if (subscription.IsDisposed) return;

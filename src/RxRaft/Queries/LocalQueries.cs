@@ -20,7 +20,7 @@ internal sealed class LocalQueries<TState>(
     private const int MaxShares = 1_000;
 
     private readonly SharedRead sharedRead = new(_ => WaitUntilCurrentAsync(requests), threads);
-    private readonly ConcurrentDictionary<string, ObserverShare> sharesByName = new();
+    private readonly ConcurrentDictionary<string, ObserverScheduler> sharesByName = new();
     private readonly LocalStateQuery<TState> wholeState = new();
 
     /// <summary>Runs the queries of a view on the state that a function reads.</summary>
@@ -69,12 +69,12 @@ internal sealed class LocalQueries<TState>(
     }
 
     /// <remarks>Not a weak table of the queries: through its values, a static query would keep the stopped node in memory.</remarks>
-    private ObserverShare GetShare(QueryCall[] calls)
+    private ObserverScheduler GetShare(QueryCall[] calls)
     {
         var name = calls is [var first, ..] ? first.Name : "";
         if (sharesByName.TryGetValue(name, out var share)) return share;
 
-        return sharesByName.GetOrAdd(sharesByName.Count < MaxShares ? name : "", _ => new(threads));
+        return sharesByName.GetOrAdd(sharesByName.Count < MaxShares ? name : "", _ => threads.CreateFairShare());
     }
 
     private Either<RequestOutcome.Rejected, IObservation> Subscribe(QueryCall[] calls, IObserver<ViewUpdate<QueryValue>> observer) =>

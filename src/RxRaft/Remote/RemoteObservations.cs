@@ -24,7 +24,7 @@ internal sealed class RemoteObservations(RequestSender sender)
     private readonly SerialDisposable routeChanges = new();
     private Route? route;
 
-    public ObserverShare Threads { get; } = new(sender.Network.Workers);
+    public ObserverScheduler Threads { get; } = sender.Network.Workers.CreateFairShare();
 
     private IEventLoop Loop => sender.Pool.Loop;
 

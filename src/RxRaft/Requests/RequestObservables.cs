@@ -12,7 +12,7 @@ internal sealed class RequestObservables(
     IRequestChannel requests, ObserverScheduler threads, TimeSpan timeout, Action<string, Exception> reportFailure)
 {
     private readonly ErrorBackoff backoff = new(threads.CreateFairShare());
-    private readonly ObserverShare results = new(threads);
+    private readonly ObserverScheduler results = threads.CreateFairShare();
 
     /// <summary>Makes a request for each subscription. Unlike <c>FromAsync</c>, it stays on the thread that completes the task.</summary>
     public static IObservable<T> FromTask<T>(Func<CancellationToken, Task<T>> request) => Observable.Create<T>(observer =>
@@ -73,6 +73,5 @@ internal sealed class RequestObservables(
         observer.OnCompleted();
     }
 
-    private IObservable<T> Deliver<T>(IObservable<T> source) =>
-        Observable.Create<T>(observer => source.DeliverOn(results.GetScheduler(observer)).Subscribe(observer));
+    private IObservable<T> Deliver<T>(IObservable<T> source) => source.DeliverOn(results);
 }

@@ -14,7 +14,7 @@ namespace RxRaft;
 /// <typeparam name="T">The value of the view.</typeparam>
 /// <param name="name">That of the stream, for the report of an observer that throws.</param>
 internal abstract class ViewObservable<TState, TValue, T>(
-    PreparedView<TState, T> view, RequestObservables context, ObserverShare threads, string name) : IRaftObservable<T>
+    PreparedView<TState, T> view, RequestObservables context, ObserverScheduler threads, string name) : IRaftObservable<T>
 {
     private readonly Lock gate = new();     // also for the waits of the subscribers
     private readonly LinkedList<Subscriber> subscribers = [];
@@ -84,7 +84,7 @@ internal abstract class ViewObservable<TState, TValue, T>(
             subscribers.AddLast(subscriber.Place);
         }
 
-        subscriber.Start(threads.GetScheduler(observer));
+        subscriber.Start(threads);
         return subscriber;
     }
 
