@@ -84,7 +84,7 @@ public sealed class ContractCheckTests
     {
         cluster.Start(Audit((state, value) => new(value, state.Audit!.Add("set"))));
 
-        Assert.Matches("comes before UpgradeState.*context.FeatureLevel", cluster.FindAlarm(AlarmKind.ApplyStopped));
+        Assert.Matches("differs from the one recorded.*without a feature level", cluster.FindAlarm(AlarmKind.ApplyStopped));
         Assert.Equal(7, cluster.Start(OldProgram).LatestState.State.Value);
     }
 
