@@ -85,6 +85,9 @@ internal sealed class GoldenInterpreter(
         if (simulatedCluster.IsSome) throw new InvalidOperationException("there is already a cluster");
         options = options with { Step = (state, input) => applyPauses.Step(state, LastInput = input), SkipIdleTime = false };
 
+        // Each step is a moment of its own.
+        options = options with { BatchLimits = BatchPlan.Immediate with { MaxItems = 1 } };
+
         // The scenarios show Raft itself, which uses no wall clock.
         options = options with { CustomizeNode = node => node with { Simulation = node.Simulation with { HasWallClock = false } } };
         simulatedCluster = new SimulatedCluster(options.WithStateMachine(KeyValueStateMachine.Instance), Scheduler);

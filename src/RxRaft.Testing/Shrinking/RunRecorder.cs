@@ -62,7 +62,8 @@ internal sealed class RunRecorder
 
     private int Add(ScheduleEvent scheduleEvent)
     {
-        scheduleEvents.Add(scheduleEvent with { ClockOffset = nodes[scheduleEvent.Node].ClockOffset });
+        var node = nodes[scheduleEvent.Node];
+        scheduleEvents.Add(scheduleEvent with { ClockOffset = node.ClockOffset, JoinsBatch = node.IsBatchOpen });
         return scheduleEvent.Number;
     }
 
@@ -96,6 +97,8 @@ internal sealed class RunRecorder
         {
             WallClockStart = state.Clock.WallClockStart,
         });
+        node.IsBatchOpen = true;
+        ObservedCluster[started.Node].Runtime.Threads.InputQueue.BatchCompleted.Subscribe(_ => node.IsBatchOpen = false);
         RecordSentMessages(started.Node, started.Transition);
     }
 
@@ -147,14 +150,17 @@ internal sealed class RunRecorder
                 Add(new ScheduleEvent.ClientRequest(NextEventNumber, at, id, input)),
             _ => throw Unreachable.Case(input),
         };
+        nodes[id].IsBatchOpen |= nodes[id].CurrentEventNumber >= 0;
     }
 
     private int MarkNodeAsNotified(int writeNumber)
     {
         var write = (ScheduleEvent.WriteCompletion)scheduleEvents[writeNumber];
-        var isDelayed = writeNumber < scheduleEvents.Count - 1;     // any later event delays it, even one of another node
-        scheduleEvents[writeNumber] = write with { IsNodeNotified = !isDelayed, IsNotificationDelayed = isDelayed };
-        return isDelayed ? Add(new ScheduleEvent.WriteNotification(NextEventNumber, Now, write.Node)) : writeNumber;
+        var isDelayed = writeNumber < scheduleEvents.Count - 1 || write.At != Now;      // even an event of another node delays it
+        if (isDelayed) return Add(new ScheduleEvent.WriteNotification(NextEventNumber, Now, write.Node));
+
+        scheduleEvents[writeNumber] = write with { IsNodeNotified = true };
+        return writeNumber;
     }
 
     private MessageOrigin FindOrigin(NodeId from, NodeId to, RaftMessage message) =>
@@ -177,6 +183,9 @@ internal sealed class RunRecorder
     private sealed class ObservedNode
     {
         public required PersistentState PersistentState { get; set; }
+
+        /// <summary>Whether the batch of its latest event has not ended yet.</summary>
+        public bool IsBatchOpen { get; set; }
 
         /// <summary>That of its latest input.</summary>
         public TimeSpan ClockOffset { get; set; }

@@ -18,6 +18,9 @@ internal abstract record ScheduleEvent
     /// <summary>The <see cref="Input.ClockOffset"/> of the node at that time.</summary>
     public TimeSpan ClockOffset { get; init; }
 
+    /// <summary>Whether the batch of the node's previous event is still open, so that the writes of both can be merged.</summary>
+    public bool JoinsBatch { get; init; }
+
     /// <summary>The node at which the event happens.</summary>
     public NodeId Node { get; init; }
 
@@ -52,17 +55,11 @@ internal abstract record ScheduleEvent
     public sealed record MessageDelivery(int Number, TimeSpan At, NodeId Node, NodeId From, MessageOrigin Origin)
         : ScheduleEvent(Number, At, Node);
 
-    /// <summary>The pending write becomes durable, and the effects that waited for it continue.</summary>
-    /// <param name="IsNodeNotified">
-    /// Whether the node is notified immediately. If false, it is notified just before its next event.
-    /// </param>
-    public sealed record WriteCompletion(int Number, TimeSpan At, NodeId Node, bool IsNodeNotified) : ScheduleEvent(Number, At, Node)
-    {
-        /// <summary>Whether the node is notified only by a <see cref="WriteNotification"/>, because other events come first.</summary>
-        public bool IsNotificationDelayed { get; init; }
-    }
+    /// <summary>The pending write becomes durable.</summary>
+    /// <param name="IsNodeNotified">False if the node learns that only by a <see cref="WriteNotification"/>, after other events.</param>
+    public sealed record WriteCompletion(int Number, TimeSpan At, NodeId Node, bool IsNodeNotified) : ScheduleEvent(Number, At, Node);
 
-    /// <summary>The node receives the delayed notification of a completed write.</summary>
+    /// <summary>The node learns that a write has completed, and the effects that waited for it continue.</summary>
     public sealed record WriteNotification(int Number, TimeSpan At, NodeId Node) : ScheduleEvent(Number, At, Node);
 
     /// <summary>The storage reports its free space, or whether the snapshot of a leader fits.</summary>

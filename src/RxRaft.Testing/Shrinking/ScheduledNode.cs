@@ -18,17 +18,18 @@ internal sealed class ScheduledNode(
 {
     private readonly Dictionary<ReferenceKey, MessageOrigin> messageOrigins = [];
     private readonly Dictionary<int, PersistentState> backups = [];         // the storage before each start
-    private readonly Queue<Input> delayedNotifications = new();
-    private readonly Queue<LogIndex> pendingApplies = new();
+    private readonly Queue<(LogIndex Index, bool IsRestore)> pendingApplies = new();
     private readonly Queue<(LogPosition LastIncluded, ClusterConfiguration Configuration)> pendingSnapshots = new();
     private Option<(Effect.Persist Write, IObserver<Unit> Completion)> pendingWrite;
+    private IObserver<Unit>? completedWrite;        // until the node is notified
+    private InputQueue? queue;
     private InMemorySnapshots snapshotStore = InMemorySnapshots.Empty;
     private Subject<Input> inputs = new();
     private IDisposable? subscription;
     private TimeSpan startedAt, clockOffset;
     private NodeState? state;
     private int currentEventNumber;
-    private bool isNotificationDelayed;
+    private bool isBatchOpen;
 
     public PersistentState PersistentState { get; private set; } = PersistentState.Empty;
 
@@ -52,7 +53,9 @@ internal sealed class ScheduledNode(
     /// <param name="message">The message of a <see cref="ScheduleEvent.MessageDelivery"/>; none if it was not sent.</param>
     public bool TryApply(ScheduleEvent scheduleEvent, Option<RaftMessage> message)
     {
-        (currentEventNumber, clockOffset) = (scheduleEvent.Number, scheduleEvent.ClockOffset);
+        if (IsRunning && isBatchOpen && !scheduleEvent.JoinsBatch) EndBatch();
+
+        (currentEventNumber, clockOffset, isBatchOpen) = (scheduleEvent.Number, scheduleEvent.ClockOffset, true);
         var isApplied = scheduleEvent switch
         {
             ScheduleEvent.NodeStart start => !IsRunning && Start(start),
@@ -64,17 +67,17 @@ internal sealed class ScheduledNode(
             ScheduleEvent.ApplyFailure { Input: Input.ApplyStopped stopped } => StopApplying(stopped),
             ScheduleEvent.ApplyFailure failure => ProcessInput(failure.Input),
             ScheduleEvent.RuntimeReport report => ProcessInput(report.Input),
-            ScheduleEvent.WriteCompletion write => CompleteWrite(write.IsNotificationDelayed),
-            ScheduleEvent.WriteNotification => delayedNotifications.TryDequeue(out var persisted) && ProcessInput(persisted),
+            ScheduleEvent.WriteCompletion write => CompleteWrite() && (!write.IsNodeNotified || NotifyOfWrite()),
+            ScheduleEvent.WriteNotification => NotifyOfWrite(),
             ScheduleEvent.DigestCompletion completion => ProcessInput(new Input.DigestComputed(completion.Digest)),
-            ScheduleEvent.ApplyCompletion => pendingApplies.TryDequeue(out var index) && ProcessInput(new Input.Applied(index)),
+            ScheduleEvent.ApplyCompletion => pendingApplies.TryDequeue(out var work) && ProcessInput(new Input.Applied(work.Index)),
             ScheduleEvent.SnapshotCompletion completion => CompleteSnapshot(completion.Size),
             ScheduleEvent.SnapshotFailure failure =>
                 pendingSnapshots.TryDequeue(out _) && ProcessInput(new Input.SnapshotFailed(failure.Problem)),
             ScheduleEvent.ClientRequest request => ProcessInput(request.Input),
             _ => throw Unreachable.Case(scheduleEvent),
         };
-        if (scheduleEvent is not ScheduleEvent.WriteCompletion { IsNodeNotified: false }) scheduler.RunAll();
+        scheduler.RunAll();
         return isApplied;
     }
 
@@ -82,6 +85,14 @@ internal sealed class ScheduledNode(
     {
         Stop();
         inputs.Dispose();
+    }
+
+    /// <summary>Lets the writes of the previous events start.</summary>
+    private void EndBatch()
+    {
+        isBatchOpen = false;
+        queue!.RunExclusively(() => { });
+        scheduler.RunAll();
     }
 
     private void Stop()
@@ -104,10 +115,10 @@ internal sealed class ScheduledNode(
             maxLibraryLevel: Math.Max(start.Info.LibraryLevel, PersistentState.Log.Configuration.Metadata.LibraryLevel),
             stateMachines: start.Info.StateMachines);
         boot = WallClocks.OnStart(boot, start.WallClockStart);
-        var sources = new InputSources(
-            Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());
+        var messages = Observable.Never<Seq<Input.Receive>>();
+        queue = new(scheduler) { ExpectsMore = () => isBatchOpen };
         subscription = System.Reactive.Disposables.Disposable.Empty;
-        subscription = RaftPipeline.Run(boot, sources, ExecuteEffect, new SchedulerInputQueue(scheduler), scheduler, () => Clock, Step)
+        subscription = RaftPipeline.Run(boot, messages, Seq1(inputs.AsObservable()), ExecuteEffect, queue, scheduler, () => Clock, Step)
             .Subscribe(OnTransition, Halt);
         return true;
     }
@@ -139,7 +150,7 @@ internal sealed class ScheduledNode(
     {
         (pendingWrite, snapshotStore) = (None, snapshotStore with { Incoming = None, Saved = None });
         pendingApplies.Clear();
-        delayedNotifications.Clear();
+        completedWrite = null;
         pendingSnapshots.Clear();
     }
 
@@ -155,18 +166,20 @@ internal sealed class ScheduledNode(
         return ProcessInput(new Input.Receive(from, message));
     }
 
-    private bool PassOrDelay(Input notification)
-    {
-        if (isNotificationDelayed) delayedNotifications.Enqueue(notification);
-        return !isNotificationDelayed;
-    }
-
-    private bool CompleteWrite(bool delaysNotification)
+    private bool CompleteWrite()
     {
         if (pendingWrite.Case is not (Effect.Persist, IObserver<Unit> completion)) return false;
 
         ApplyPendingWrite();
-        isNotificationDelayed = delaysNotification;
+        completedWrite = completion;
+        return true;
+    }
+
+    private bool NotifyOfWrite()
+    {
+        if (completedWrite is not { } completion) return false;
+
+        completedWrite = null;
         completion.OnNext(Unit.Default);
         completion.OnCompleted();
         return true;
@@ -179,12 +192,12 @@ internal sealed class ScheduledNode(
         pendingWrite = None;
     }
 
-    /// <summary>A stop ends the oldest pending work, like a completion. A later snapshot can start the state machine again.</summary>
+    /// <summary>A stop ends all pending work up to the next snapshot, which can start the state machine again.</summary>
     private bool StopApplying(Input.ApplyStopped stopped)
     {
         if (stopped.LastApplied > state!.CommitIndex) return false;
 
-        pendingApplies.TryDequeue(out _);
+        do pendingApplies.TryDequeue(out _); while (pendingApplies.TryPeek(out var next) && !next.IsRestore);
         return ProcessInput(stopped);
     }
 
@@ -217,12 +230,12 @@ internal sealed class ScheduledNode(
                 {
                     pendingWrite = (write, completion);
                     return System.Reactive.Disposables.Disposable.Empty;
-                })).Where(PassOrDelay);
+                }));
             case Effect.Send(var to, var message): sendMessage(messageOrigins[new(effect)], to, message); break;
             case Effect.SendSnapshotChunk chunk: SendSnapshotChunk(chunk, messageOrigins[new(effect)]); break;
             case Effect.WriteSnapshotChunk chunk: snapshotStore = snapshotStore.Add(chunk); break;
-            case Effect.Apply(var entries): pendingApplies.Enqueue(entries[^1].Index); break;
-            case Effect.RestoreSnapshot(var snapshot): pendingApplies.Enqueue(snapshot.LastIncluded.Index); break;
+            case Effect.Apply(var entries): pendingApplies.Enqueue((entries[^1].Index, IsRestore: false)); break;
+            case Effect.RestoreSnapshot(var snapshot): pendingApplies.Enqueue((snapshot.LastIncluded.Index, IsRestore: true)); break;
             case Effect.TakeSnapshot(var lastIncluded, var configuration): pendingSnapshots.Enqueue((lastIncluded, configuration)); break;
         }
 

@@ -74,6 +74,9 @@ public sealed record SimulatedClusterOptions
     /// <summary>Changes the options of a node at each start, for tests of the runtime.</summary>
     internal Func<RaftNodeOptions, RaftNodeOptions> CustomizeNode { get; init; } = options => options;
 
+    /// <summary>The longest delay and the largest size of a batch of inputs. No delay keeps the times in a test exact.</summary>
+    internal BatchPlan BatchLimits { get; init; } = BatchPlan.Immediate;
+
     internal IReadOnlyList<RaftStateMachine> StateMachines { get; init; } = [];
 
     /// <summary>Creates the applications that start the nodes, with their own state machines. By default there are none.</summary>

@@ -149,6 +149,7 @@ internal sealed class SimulatedNode
 
         INodeThreads CreateThreads(RequestQueue requests) => new VirtualThreads(Bind(Clocks.Protocol), requests)
         {
+            PlanBatch = new BatchPlanner(~run.Seed!.Value, options.BatchLimits).Next,
             StateMachine = Bind(applyScheduler),
             ApplicationTimers = Bind(Clocks.Application),
         };
@@ -218,6 +219,7 @@ internal sealed class SimulatedNode
         }
 
         // A stop of the node would cancel tokens and complete tasks and observables, and so run code of a process that is dead.
+        running?.Runtime.Threads.InputQueue.Close();        // it may die within a batch
         running?.Runtime.Options.Journal?.StopRecording();
         KillHost();
     }

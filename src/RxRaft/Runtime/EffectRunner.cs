@@ -20,7 +20,7 @@ namespace RxRaft;
 internal sealed class EffectRunner : IDisposable
 {
     /// <summary>A limit for merged writes at which an fsync costs little beside the bytes.</summary>
-    public const long MinMergeLimit = 1 << 20;
+    private const long MinMergeLimit = 1 << 20;
 
     private readonly long mergeLimit;
     private readonly Func<Effect, IObservable<Input>> perform;
@@ -49,12 +49,12 @@ internal sealed class EffectRunner : IDisposable
     /// <param name="transitions">The steps. Emits while the input queue is drained.</param>
     /// <param name="perform">Performs one effect when subscribed to, and emits the resulting inputs.</param>
     /// <param name="inputQueue">The node's input queue. Completions of effects continue in it.</param>
-    /// <param name="mergeLimit">A write with this many bytes of entries takes no more, because the storage needs a buffer for it.</param>
+    /// <param name="limits">A merged write takes only a part of the backlog, because the storage needs a buffer for it.</param>
     public static IObservable<Input> RunEffects(
-        IObservable<Transition> transitions, Func<Effect, IObservable<Input>> perform, IInputQueue inputQueue,
-        long mergeLimit = MinMergeLimit) =>
+        IObservable<Transition> transitions, Func<Effect, IObservable<Input>> perform, InputQueue inputQueue, Limits limits) =>
         Observable.Create<Input>(feedback =>
         {
+            var mergeLimit = Math.Max(MinMergeLimit, limits.BacklogLimit / 16);
             var runner = new EffectRunner(perform, feedback, inputQueue.RunExclusively, mergeLimit);
             return new CompositeDisposable(
                 runner,

@@ -13,7 +13,7 @@ internal interface INodeThreads : IRequestThreads
     IRequestThreads Internal { get; }
 
     /// <summary>Runs the node's steps, one at a time.</summary>
-    IInputQueue InputQueue { get; }
+    InputQueue InputQueue { get; }
 
     /// <summary>The node's clock, and the timer that wakes it at its next deadline.</summary>
     IScheduler Node { get; }

@@ -8,116 +8,161 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>The input queue of a node on real threads. The thread that delivers an input also processes it, if the queue is idle.</summary>
+/// <summary>Merges the inputs of a node, from any thread, into one sequence of batches. On real threads and in virtual time.</summary>
 /// <remarks>
-/// A thread enqueues its input. If no thread drains the queue, this thread does, including the inputs that others add meanwhile. If another
-/// thread is draining, that one also processes the new input. So there is no lock, and no thread has to be woken, which would take longer
-/// than a step.
+/// The thread that adds an item to an idle queue has it drained, including the items that others add meanwhile. So everything in the queue
+/// runs exclusively, and the node needs no locks. Rx's <c>Merge</c> would block each source during a step, and <c>ObserveOn</c> does not
+/// tell when no more inputs wait, which is the moment to write and to send.
 /// </remarks>
-/// <param name="timeSlice">How long a thread drains the queue before it leaves the rest to <paramref name="nextThread"/>.</param>
-/// <param name="nextThread">The node's own thread, which does not depend on the thread pool.</param>
-internal sealed class InputQueue(TimeSpan timeSlice, IScheduler nextThread) : IInputQueue
+/// <param name="scheduler">Drains the queue, unless the thread that brings an input does so.</param>
+internal sealed class InputQueue(IScheduler scheduler)
 {
-    private readonly ConcurrentQueue<object> queuedItems = new([new ReceivedMessages([], null)]);  // an empty item for Open() to drain
+    private readonly ConcurrentQueue<Item> items = new([new Item.Work(() => { })]);     // keeps the queue busy until Open()
     private readonly ISubject<Unit> batchCompleted = Subject.Synchronize(new Subject<Unit>());
     private readonly TaskCompletionSource closeCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private IObserver<Input> inputObserver = Observer.Create<Input>(_ => { });
+    private IObserver<Input> observer = Observer.Create<Input>(_ => { });
     private Func<MonotonicTime> now = () => MonotonicTime.Zero;
     private MonotonicTime inputTime;
-    private long pendingCount = 1;       // counts the first item
-    private volatile bool closed;
+    private long pendingCount = 1;
+    private volatile bool isClosed;
 
+    /// <summary>Whether the thread that brings an input to an idle queue drains it. Waking another one takes longer than a step.</summary>
+    public bool IsInline { get; init; }
+
+    /// <summary>How long a batch may last while more inputs wait. The scheduler then runs the next one.</summary>
+    public TimeSpan TimeSlice { get; init; } = TimeSpan.FromMicroseconds(200);
+
+    /// <summary>Called before the scheduler gets a batch. A simulation draws here what real threads would do.</summary>
+    public Func<BatchPlan> PlanBatch { get; init; } = static () => BatchPlan.Immediate;
+
+    /// <summary>Whether a batch goes on although no input waits. The replay of a simulation brings the inputs of a batch singly.</summary>
+    public Func<bool> ExpectsMore { get; init; } = static () => false;
+
+    /// <summary>Emits when no more inputs wait, or the time slice is over. Queued writes then start, and messages are sent.</summary>
     public IObservable<Unit> BatchCompleted => batchCompleted;
 
-    /// <inheritdoc/>
-    /// <remarks>
-    /// Inputs that are processed in one pass have the same time: that of the beginning of the pass, when all of them had arrived.
-    /// </remarks>
-    public IObservable<Input> ProcessInputs(InputSources inputSources, Func<MonotonicTime> now)
+    /// <summary>Emits all inputs, one at a time, each with its time. Starts when the queue is opened. Subscribe only once.</summary>
+    /// <param name="messages">Messages from other nodes, in groups that have arrived together.</param>
+    /// <param name="otherInputs">Requests, ticks, and the results of effects.</param>
+    /// <param name="now">The node's clock. The time of an input may be before its step, but is never before its arrival.</param>
+    public IObservable<Input> Merge(
+        IObservable<Seq<Input.Receive>> messages, Seq<IObservable<Input>> otherInputs, Func<MonotonicTime> now)
     {
         this.now = now;
-        return new InputObservable(this, inputSources);
+        return new MergedInputs(this, messages, otherInputs);
     }
 
-    public void RunExclusively(Action action) => Enqueue(action);
+    /// <summary>Runs an action between two steps, after the inputs that already wait.</summary>
+    public void RunExclusively(Action action) => Enqueue(new Item.Work(action));
 
+    /// <summary>Starts the first batch, at whose end the first writes of the node start.</summary>
+    /// <returns>Dispose it to stop accepting inputs.</returns>
     public IDisposable Open()
     {
-        Drain();
-        return Disposable.Create(() => closed = true);
+        StartBatch();
+        return Disposable.Create(() => isClosed = true);
     }
 
-    /// <summary>Stops accepting inputs.</summary>
+    /// <summary>Stops accepting inputs, and drops those that wait.</summary>
     /// <returns>Completes when no thread drains the queue any more.</returns>
     public Task Close()
     {
-        closed = true;
-        Enqueue(closeCompletion);
+        isClosed = true;
+        Enqueue(new Item.End());
         return closeCompletion.Task;
     }
 
-    private void Fail(Exception reason) => RunExclusively(() => inputObserver.OnError(reason));
-
-    /// <summary>
-    /// Queues an item of a type that <see cref="ProcessItem"/> accepts. The thread that raises the pending count from 0 drains the queue.
-    /// </summary>
-    private void Enqueue(object item)
+    private void Enqueue(Item item)
     {
-        queuedItems.Enqueue(item);
-        if (Interlocked.Increment(ref pendingCount) == 1) Drain();
+        items.Enqueue(item);
+        if (Interlocked.Increment(ref pendingCount) == 1) StartBatch();
     }
 
-    /// <summary>Processes items on the current thread until the queue is empty or the time slice is over.</summary>
-    private void Drain()
+    /// <remarks>A closed queue only drops its items, and its scheduler may have stopped.</remarks>
+    private void StartBatch()
+    {
+        if (IsInline || isClosed) Drain(long.MaxValue);
+        else ScheduleBatch();
+    }
+
+    private void ScheduleBatch()
+    {
+        var (delay, maxItems) = PlanBatch();
+        if (delay == TimeSpan.Zero) scheduler.Schedule(() => Drain(maxItems));
+        else scheduler.Schedule(delay, () => Drain(maxItems));
+    }
+
+    /// <summary>Processes items on the current thread, until the queue is empty or this thread has done its share.</summary>
+    private void Drain(long maxItems)
     {
         MonotonicTime? startedAt = null;
         while (true)
         {
-            // This pass takes only the items counted here. If it took more, two threads could drain the queue at the same time.
-            var count = Volatile.Read(ref pendingCount);
+            // A pass takes only the items counted here. If it took more, two threads could drain the queue at the same time.
+            var count = Math.Clamp(maxItems, 1, Volatile.Read(ref pendingCount));
+            maxItems -= count;
             inputTime = now();      // after the items have arrived, and before they have any effect
             startedAt ??= inputTime;
-            var isTimeSliceOver = ProcessItems(count, startedAt.Value);
-            if (Interlocked.Add(ref pendingCount, -count) == 0) break;
-            if (!isTimeSliceOver) continue;
+            for (var i = 0; i < count; i++) Process(Dequeue());
 
-            nextThread.Schedule(Drain);
-            break;
+            var areMoreWaiting = Volatile.Read(ref pendingCount) > count;
+            var mustYield = (maxItems <= 0 && !IsWorkNext()) || (areMoreWaiting && now() - startedAt > TimeSlice);
+            if (mustYield || (!areMoreWaiting && !ExpectsMore())) Process(Item.EndOfBatch.Instance);
+            if (Interlocked.Add(ref pendingCount, -count) == 0) return;
+            if (mustYield) break;
         }
+
+        ScheduleBatch();
     }
 
-    /// <summary>Processes a number of items. If no more have arrived, also ends the batch, so that writes and sends start.</summary>
-    /// <returns>Whether this thread's time slice is over. Then the batch has ended, too.</returns>
-    private bool ProcessItems(long count, MonotonicTime startedAt)
+    /// <summary>The completion of an effect follows its result, and stays in the same batch.</summary>
+    private bool IsWorkNext() => items.TryPeek(out var next) && next is Item.Work;
+
+    /// <summary>Removes the next item. It has been counted, so at most its enqueueing is not finished yet.</summary>
+    private Item Dequeue()
     {
-        var remaining = count;
+        Item? item;
+        while (!items.TryDequeue(out item)) { }
+        return item;
+    }
+
+    private void Process(Item item)
+    {
         try
         {
-            while (remaining > 0)
+            switch (item)
             {
-                remaining--;
-                ProcessItem(Dequeue());
+                case Item.Single(var input): Emit(input); break;
+                case Item.Messages(var messages, var reader):
+                    reader?.AddQueuedReads(-1);
+                    for (var i = 0; i < messages.Count; i++) Emit(messages[i]);
+                    break;
+                case Item.Work(var action): if (!isClosed) action(); break;
+                case Item.EndOfBatch: if (!isClosed) batchCompleted.OnNext(Unit.Default); break;
+                case Item.Failure(var failure): Halt(failure); break;
+                case Item.End: closeCompletion.TrySetResult(); break;
+                default: throw Unreachable.Case(item);
             }
-
-            var isTimeSliceOver = Volatile.Read(ref pendingCount) > count && now() - startedAt > timeSlice;
-            if (isTimeSliceOver || Volatile.Read(ref pendingCount) == count) batchCompleted.OnNext(Unit.Default);
-            return isTimeSliceOver;
         }
         catch (Exception failure)
         {
-            Halt(remaining, failure);
-            return false;
+            Halt(failure);
         }
     }
 
-    /// <summary>Closes the queue after an exception, and reports it. The remaining items of the pass are removed without effect.</summary>
-    private void Halt(long remaining, Exception failure)
+    private void Emit(Input input)
     {
-        closed = true;
-        for (; remaining > 0; remaining--) ProcessItem(Dequeue());
+        if (!isClosed) observer.OnNext(input with { At = inputTime });
+    }
+
+    private void Halt(Exception failure)
+    {
+        if (isClosed) return;
+
+        isClosed = true;
         try
         {
-            inputObserver.OnError(failure);
+            observer.OnError(failure);
         }
         catch (Exception)
         {
@@ -125,49 +170,59 @@ internal sealed class InputQueue(TimeSpan timeSlice, IScheduler nextThread) : II
         }
     }
 
-    /// <summary>Removes the next item. It has been counted, so at most its enqueueing is not finished yet.</summary>
-    private object Dequeue()
-    {
-        object? item;
-        while (!queuedItems.TryDequeue(out item)) { }
-        return item;
-    }
+    private void EnqueueInput(Input input) => Enqueue(new Item.Single(input));
 
-    private void ProcessItem(object item)
-    {
-        if (item == closeCompletion) closeCompletion.TrySetResult();
-        if (item is ReceivedMessages { Reader: { } reader }) reader.AddQueuedReads(-1);
-        if (closed) return;
-
-        if (item is Input input) EmitInput(input);
-        else if (item is Action action) action();
-        else if (item is ReceivedMessages(var messages, _)) for (var i = 0; i < messages.Count; i++) EmitInput(messages[i]);
-    }
-
-    private void EmitInput(Input input) => inputObserver.OnNext(input with { At = inputTime });
+    private void EnqueueFailure(Exception failure) => Enqueue(new Item.Failure(failure));
 
     private void EnqueueMessages(Seq<Input.Receive> messages)
     {
         ReaderThread.Current?.AddQueuedReads(1);
-        Enqueue(new ReceivedMessages(messages, ReaderThread.Current));
+        Enqueue(new Item.Messages(messages, ReaderThread.Current));
     }
 
-    /// <summary>
-    /// Subscribes the queue to all input sources. If its observer throws, the node halts; Rx's own Create would unsubscribe.
-    /// </summary>
-    private sealed class InputObservable(InputQueue queue, InputSources inputSources) : IObservable<Input>
+    /// <remarks>If its observer throws, the node halts. Rx's own <c>Create</c> would only unsubscribe.</remarks>
+    private sealed class MergedInputs(InputQueue queue, IObservable<Seq<Input.Receive>> messages, Seq<IObservable<Input>> otherInputs)
+        : IObservable<Input>
     {
         public IDisposable Subscribe(IObserver<Input> observer)
         {
-            queue.inputObserver = observer;
+            queue.observer = observer;
             var subscriptions = new CompositeDisposable();
-            foreach (var source in inputSources.Local.Add(inputSources.OperatorRequests))
-                subscriptions.Add(source.Subscribe(queue.Enqueue, queue.Fail));
-            subscriptions.Add(inputSources.Messages.Subscribe(queue.EnqueueMessages, queue.Fail));
+            foreach (var source in otherInputs) subscriptions.Add(source.Subscribe(queue.EnqueueInput, queue.EnqueueFailure));
+            subscriptions.Add(messages.Subscribe(queue.EnqueueMessages, queue.EnqueueFailure));
             return subscriptions;
         }
     }
 
-    /// <summary>The messages from one read of a connection, and the thread that read them, if it is a <see cref="ReaderThread"/>.</summary>
-    private sealed record ReceivedMessages(Seq<Input.Receive> Messages, ReaderThread? Reader);
+    private abstract record Item
+    {
+        private Item() { }
+
+        public sealed record Single(Input Input) : Item;
+
+        /// <summary>The messages from one read of a connection. Its thread pauses while too many of its reads wait.</summary>
+        public sealed record Messages(Seq<Input.Receive> All, ReaderThread? Reader) : Item;
+
+        public sealed record Work(Action Action) : Item;
+
+        /// <summary>A source has failed, so the node halts.</summary>
+        public sealed record Failure(Exception Reason) : Item;
+
+        /// <summary>Follows the last item of each batch, without waiting in the queue.</summary>
+        public sealed record EndOfBatch : Item
+        {
+            public static readonly EndOfBatch Instance = new();
+        }
+
+        /// <summary>Follows the last item that has had an effect.</summary>
+        public sealed record End : Item;
+    }
+}
+
+/// <summary>When a batch of an <see cref="InputQueue"/> starts, and how large it may become.</summary>
+/// <param name="Delay">The inputs that arrive during this time join the batch, as they do while a real thread waits for a CPU.</param>
+/// <param name="MaxItems">At least 1. The batch ends after this many, as it does at the end of a real time slice.</param>
+internal readonly record struct BatchPlan(TimeSpan Delay, long MaxItems)
+{
+    public static BatchPlan Immediate => new(TimeSpan.Zero, long.MaxValue);
 }

@@ -18,7 +18,6 @@ internal sealed class NodeRuntime : IDisposable
     private readonly TransportMembership membership;
     private readonly SingleAssignmentDisposable pipeline = new();
     private readonly Subject<Input> reports = new();                // called from any thread; the input queue serializes them
-    private readonly Subject<Input> operatorInputs = new();         // likewise
     private Transition bootTransition;                              // only until the start: it has the whole recovered log
     private StrongBox<Exception?>? stopReason;                      // null while the node runs
     private ReplayCheck? replayCheck;
@@ -56,7 +55,7 @@ internal sealed class NodeRuntime : IDisposable
         Clients = new ClientRequests(
             View, queue, Threads, Threads.Internal, new(startId), RequestTimeouts.FindLimit(options.RequestTimeout),
             options.Protocol.HeartbeatInterval, Report);
-        Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, operatorInputs);
+        Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, reports);
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
         LeaderWork = new LeaderWorkRunner(
             new(Observers.Leases, Threads.ApplicationTimers, () => View.ApplicationTime, Threads.CancelLeaderWork,
@@ -97,16 +96,17 @@ internal sealed class NodeRuntime : IDisposable
 
         var stateMachineWork = new SingleSubscriberBuffer<StateMachineWorkItem>();
         var inputs = CollectInputs(stateMachine.Run(stateMachineWork), monitor);
-        var inputQueue = Threads.InputQueue;
+        var messages = Options.Transport.Received.Select(Senders.RemoveUnknown);
+        var queue = Threads.InputQueue;
         var interpreter = new EffectInterpreter(Options.Transport, Options.Storage, stateMachineWork, Clients.Pending);
         var perform = Options.Simulation.InterceptEffects(interpreter.Perform);
         var step = RecordSteps(Options.Simulation.Step);
         var timing = new TimingMonitor(Report);
 
         pipeline.Disposable = new CompositeDisposable(
-            RaftPipeline.Run(bootTransition, inputs, Perform, inputQueue, Threads.Node, now, Step).Subscribe(OnStep, StopImmediately),
+            RaftPipeline.Run(bootTransition, messages, inputs, Perform, queue, Threads.Node, now, Step).Subscribe(OnStep, StopImmediately),
             Clients.Timeouts.Start(Threads.Timers),
-            inputQueue.BatchCompleted.Subscribe(_ => Options.Transport.Flush()));
+            queue.BatchCompleted.Subscribe(_ => Options.Transport.Flush()));
         bootTransition = default;
 
         IObservable<Input> Perform(Effect effect)
@@ -164,7 +164,7 @@ internal sealed class NodeRuntime : IDisposable
         await Operators.Submit(request => new Input.BeginShutdown(request), timeout.Token).ConfigureAwait(false);
     }
 
-    private InputSources CollectInputs(IObservable<Input> stateMachineResults, StateMachineMonitor? monitor)
+    private Seq<IObservable<Input>> CollectInputs(IObservable<Input> stateMachineResults, StateMachineMonitor? monitor)
     {
         var transport = Options.Transport;
         var diskSpace = Options.Storage.DiskSpace.Select(Input (space) => new Input.DiskSpaceChanged(space));
@@ -175,12 +175,9 @@ internal sealed class NodeRuntime : IDisposable
         var alarms = transport.Alarms.Prepend([]).Buffer(2, 1).SelectMany(pair => FindAlarmChanges(pair[0], pair[^1]));
         var measurements = monitor?.Run(Threads.Node, wallClock) ?? WatchWallClock();
         var reachability = new ReachabilityMonitor(transport, () => View.State).Run(Threads.Node);
-        return new InputSources(
-            Local: Seq(
-                stateMachineResults, diskSpace, damage, refusals, busyLinks, foreignPeers, alarms, measurements, reachability, reports,
-                Clients.Queue.Inputs),
-            Messages: transport.Received.Select(Senders.RemoveUnknown),
-            OperatorRequests: operatorInputs);
+        return Seq(
+            stateMachineResults, diskSpace, damage, refusals, busyLinks, foreignPeers, alarms, measurements, reachability, reports,
+            Clients.Queue.Inputs);
     }
 
     /// <summary>Reads the wall clock ahead of the next regular time. Only for simulations, which have a single thread.</summary>

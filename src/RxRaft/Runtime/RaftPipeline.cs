@@ -16,7 +16,7 @@ public static class RaftPipeline
     /// Performs one effect when subscribed to, emits the resulting inputs, and completes when the effect is done. Effects are performed
     /// one at a time and in order, with the exceptions that <see cref="Effect"/> lists.
     /// </param>
-    /// <param name="scheduler">Runs all steps and timers of this node, on a single thread, and is the clock in virtual time.</param>
+    /// <param name="scheduler">Runs all steps and timers of this node, and is the clock in virtual time.</param>
     /// <param name="step">The step function; by default <see cref="Raft.Step"/>. Tests pass variants of it.</param>
     /// <returns>A cold observable: each subscription runs a separate node. Observers see a step before its effects start.</returns>
     /// <exception cref="ArgumentNullException">An argument other than <paramref name="step"/> is null.</exception>
@@ -35,58 +35,62 @@ public static class RaftPipeline
         return Observable.Defer(() =>
         {
             var stopwatch = NodeClock.Start(scheduler);         // monotonic, unlike scheduler.Now
-            var inputSources = new InputSources(
-                Seq1(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());
-            return Run(
-                boot, inputSources, perform, new SchedulerInputQueue(scheduler), scheduler, () => boot.State.Now + stopwatch.Elapsed,
-                step ?? Raft.Step);
+            var now = () => boot.State.Now + stopwatch.Elapsed;
+            var messages = Observable.Never<Seq<Input.Receive>>();
+            return Run(boot, messages, Seq1(inputs), perform, new InputQueue(scheduler), scheduler, now, step ?? Raft.Step);
         });
     }
 
     /// <summary>Runs a node with a given input queue and clock. Subscribe only once.</summary>
     /// <param name="boot">The first transition.</param>
-    /// <param name="inputSources">All inputs from outside the pipeline.</param>
+    /// <param name="messages">Messages from other nodes, in groups that have arrived together.</param>
+    /// <param name="localInputs">The requests of this node's clients and operators, and the reports of its parts.</param>
     /// <param name="perform">Performs one effect, as in the public overload.</param>
-    /// <param name="inputQueue">Serializes all inputs. Belongs to this node alone.</param>
+    /// <param name="queue">Merges all inputs. Belongs to this node alone.</param>
     /// <param name="timers">Runs the timer that wakes the node at its next deadline.</param>
     /// <param name="now">A clock that never goes back. It starts at the time of <paramref name="boot"/> or later.</param>
     /// <param name="step">The step function.</param>
     internal static IObservable<Transition> Run(
         Transition boot,
-        InputSources inputSources,
+        IObservable<Seq<Input.Receive>> messages,
+        Seq<IObservable<Input>> localInputs,
         Func<Effect, IObservable<Input>> perform,
-        IInputQueue inputQueue,
+        InputQueue queue,
         IScheduler timers,
         Func<MonotonicTime> now,
         Func<NodeState, Input, Transition> step) =>
         Observable.Create<Transition>(observer =>
         {
-            var feedback = new Subject<Input>();        // ticks, and the results of effects
-            var inputs = inputQueue.ProcessInputs(inputSources with { Local = inputSources.Local.Add(feedback) }, now);
+            var (firstDeadline, limits) = (boot.State.NextDeadline, boot.State.Options.Limits);
+            var feedback = new Subject<Input>();
 
-            // Not Prepend(boot): that operator would keep the recovered log in memory as long as the node runs.
-            var transitions = Observable.Create<Transition>(steps =>
-            {
-                steps.OnNext(boot);
-                return inputs.Scan(boot, (last, input) => step(last.State, input)).Subscribe(steps);
-            }).Publish();
+            var steps = queue.Merge(messages, localInputs.Add(feedback), now)
+                .ScanFrom(ref boot, (last, input) => step(last.State, input))
+                .Publish();
+            var results = EffectRunner.RunEffects(steps, perform, queue, limits);
+            var ticks = steps.ScheduleTicks(firstDeadline, now, timers);
 
-            var mergeLimit = Math.Max(EffectRunner.MinMergeLimit, boot.State.Options.Limits.BacklogLimit / 16);
-            var effectResults = EffectRunner.RunEffects(transitions, perform, inputQueue, mergeLimit);
-
-            // Ticks subscribe after Connect and miss the first `boot`, so they get its deadline.
-            var ticks = transitions.ScheduleTicks(boot.State.NextDeadline, now, timers);
-
-            // The order matters: observers see a step before its effects start, and ticks start only when the pipeline can receive them.
-            var subscriptions = new CompositeDisposable(
-                transitions.Subscribe(observer),
-                effectResults.Subscribe(feedback),
-                transitions.Connect(),
-                ticks.Subscribe(feedback),
-                inputQueue.Open());
-            boot = default;                             // nor may the lambdas keep that log
-            return subscriptions;
+            // The order matters: observers see a step before its effects start, and ticks start only when the queue can receive them.
+            return new CompositeDisposable(
+                steps.Subscribe(observer), results.Subscribe(feedback), steps.Connect(), ticks.Subscribe(feedback), queue.Open());
         });
+
+    /// <summary>Like <c>Scan</c>, but emits the seed first, and forgets it. That seed has the whole recovered log.</summary>
+    /// <param name="inputs">Subscribe only once.</param>
+    /// <param name="seed">Is cleared. <c>Scan</c> and <c>Prepend</c> of Rx would keep it in memory as long as the node runs.</param>
+    /// <param name="next">Computes the next transition.</param>
+    private static IObservable<Transition> ScanFrom(
+        this IObservable<Input> inputs, ref Transition seed, Func<Transition, Input, Transition> next)
+    {
+        (var first, seed) = (seed, default);
+        return Observable.Create<Transition>(steps =>
+        {
+            steps.OnNext(first);
+            var subscription = inputs.Scan(first, next).Subscribe(steps);
+            first = default;
+            return subscription;
+        });
+    }
 
     /// <summary>Emits a tick when a deadline of the state has passed.</summary>
     /// <remarks>

@@ -34,7 +34,6 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     /// <summary>This many checks follow a stall of the clients, because code that blocks tends to do so again.</summary>
     private const int QuickChecks = 20;
 
-    private static readonly TimeSpan StepTimeSlice = TimeSpan.FromMicroseconds(200);
     private static readonly TimeSpan ReaderTimeSlice = TimeSpan.FromMilliseconds(1);
 
     private readonly RequestQueue requests;
@@ -70,10 +69,10 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         stateMachine = new(OnStateMachineWorkQueued);
         watch = new(watchScheduler ?? nodeThread, CheckForStalls);
         Node = stepScheduler ?? nodeThread;
-        InputQueue = stepScheduler is null ? new InputQueue(StepTimeSlice, nodeThread) : new SchedulerInputQueue(stepScheduler);
+        InputQueue = new(Node) { IsInline = stepScheduler is null };
     }
 
-    public IInputQueue InputQueue { get; }
+    public InputQueue InputQueue { get; }
 
     public IScheduler Node { get; }
 
@@ -142,7 +141,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
         // The current step, command and snapshot end first, because they may need the other threads.
         snapshotThread.Dispose();
-        var steps = (InputQueue as InputQueue)?.Close() ?? Task.CompletedTask;
+        var steps = InputQueue.IsInline ? InputQueue.Close() : Task.CompletedTask;      // a user's scheduler may stand still
         await Task.WhenAll(steps, stateMachine.Close(), snapshotThread.Completion).ConfigureAwait(false);
 
         stateMachineThread.Dispose();
@@ -162,12 +161,8 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         if (!stateMachine.IsRunningOnCurrentThread || isStopped) WakeThreads();        // otherwise once, for all answers of the work item
     }
 
-    private void FlushRequests()
-    {
-        // From within the input queue, so that the step starts only after the flush has released its lock.
-        if (InputQueue is InputQueue queue) queue.RunExclusively(flushRequests);
-        else requests.Flush();
-    }
+    /// <remarks>From within the input queue, so that the step starts only after the flush has released its lock.</remarks>
+    private void FlushRequests() => InputQueue.RunExclusively(flushRequests);
 
     private void FlushInPool(object? state)
     {

@@ -10,7 +10,10 @@ internal sealed class VirtualThreads(IScheduler scheduler, RequestQueue requests
     private readonly ObserverTrampoline observers = new(scheduler);
     private bool isFlushScheduled;
 
-    public IInputQueue InputQueue => field ??= new SchedulerInputQueue(observers.MarkAsNode(Node));
+    public InputQueue InputQueue => field ??= new(observers.MarkAsNode(Node)) { PlanBatch = PlanBatch };
+
+    /// <inheritdoc cref="InputQueue.PlanBatch"/>
+    public Func<BatchPlan> PlanBatch { get; init; } = static () => BatchPlan.Immediate;
 
     public IScheduler Node { get; } = scheduler;
 

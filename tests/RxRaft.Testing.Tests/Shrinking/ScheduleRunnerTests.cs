@@ -134,8 +134,9 @@ public sealed class ScheduleRunnerTests
             new ScheduleEvent.ClientRequest(5, at, S1, new Input.Propose(Seq1(new Proposal(command)))),
             new ScheduleEvent.WriteCompletion(6, at, S1, IsNodeNotified: false),
             startS2,
-            new ScheduleEvent.ApplyCompletion(8, at, S1),
-            new ScheduleEvent.ApplyCompletion(9, at, S1)))
+            new ScheduleEvent.WriteNotification(8, at, S1),
+            new ScheduleEvent.ApplyCompletion(9, at, S1),
+            new ScheduleEvent.ApplyCompletion(10, at, S1)))
         {
             FirstStarts = NodeMap.Of((S1, startS1), (S2, startS2)),
         };
@@ -194,7 +195,7 @@ public sealed class ScheduleRunnerTests
     {
         SimulationEvent.Stepped(var at, var node, _, var step) =>
             $"{at} {node} {step.State.Now} {step.State.CurrentTerm} {step.State.Role} {step.State.LastLog} "
-            + $"{step.State.CommitIndex} {step.State.DurableIndex} {step.State.NextDeadline} {step.Reasons}",
+            + $"{step.State.CommitIndex} {step.State.LastApplied} {step.State.DurableIndex} {step.State.NextDeadline} {step.Reasons}",
         SimulationEvent.Started(var at, var node, var step) => $"{at} {node} {step.Reasons}",
         SimulationEvent.Stopped { At: var at, Node: var node } => $"{new SimulationEvent.Crashed(at, node)}",
         _ => $"{currentEvent}",

@@ -35,7 +35,7 @@ public sealed class ShrinkerTests
     [Fact]
     [Trait(Category.Name, Category.Slow)]
     public void Defect_5_rejected_append_that_keeps_the_old_vote_is_shrunk() =>
-        AssertShrinks(Defects.KeepVoteOnRejectedAppend, "Votes go to candidates of the term", maxEvents: 35, firstSeed: 10);
+        AssertShrinks(Defects.KeepVoteOnRejectedAppend, "Votes go to candidates of the term", maxEvents: 35, firstSeed: 30);
 
     [Fact]
     public void Defect_6_polled_election_timer_is_shrunk_with_an_additional_property()

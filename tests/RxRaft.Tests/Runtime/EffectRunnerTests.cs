@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
+using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 
@@ -13,13 +14,17 @@ public sealed class EffectRunnerTests
     private static readonly NodeMetadata Metadata = NodeMetadata.CreateBlank(new(1)) with { PromisedTimeout = TimeSpan.FromSeconds(2) };
 
     private readonly Subject<Transition> steps = new();
-    private readonly FakeInputQueue inputQueue = new();
+    private readonly InputQueue inputQueue = new(Scheduler.Immediate) { IsInline = true };
     private readonly List<string> started = [];
     private readonly Queue<Subject<Input>> running = new();
     private bool appliesSynchronously = true;
 
-    public EffectRunnerTests() =>
-        EffectRunner.RunEffects(steps, StartEffect, inputQueue).Subscribe(_ => { }, failure => started.Add(failure.Message));
+    public EffectRunnerTests()
+    {
+        var limits = Limits.Default with { MaxBacklogBytes = 16 << 20 };
+        EffectRunner.RunEffects(steps, StartEffect, inputQueue, limits).Subscribe(_ => { }, failure => started.Add(failure.Message));
+        inputQueue.Open();
+    }
 
     [Fact]
     public void Write_starts_at_the_end_of_a_batch_and_blocks_later_effects_until_durable()
@@ -27,7 +32,7 @@ public sealed class EffectRunnerTests
         Step(Write(1), Send(1));
         Assert.Empty(started);
 
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         Assert.Equal(["write 1"], started);
 
         CompleteEffect();
@@ -38,7 +43,7 @@ public sealed class EffectRunnerTests
     public void Message_that_a_leader_may_send_before_its_write_passes_all_other_effects()
     {
         Step(Write(1), Send(1));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         Step(new Effect.Send(S2, NodeHarness.CreateHeartbeat(term: 9, round: 1)));
 
         Assert.Equal(["write 1", "send 9"], started);
@@ -49,7 +54,7 @@ public sealed class EffectRunnerTests
     {
         StoreMetadata();
         Step(Write(2), Send(1), Write(3) with { Metadata = Metadata with { AbandonedDisk = new DiskId(7) } });
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         Step(Receipt(1));
 
         Assert.Equal(["write 2-3", "send 1"], started);
@@ -60,7 +65,7 @@ public sealed class EffectRunnerTests
     {
         StoreMetadata();
         Step(Write(2));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         Step(Write(3) with { CurrentTerm = new Term(2) });
         CompleteEffect();
         Step(Receipt(2));
@@ -75,7 +80,7 @@ public sealed class EffectRunnerTests
     {
         StoreMetadata();
         Step(Write(2) with { Metadata = Metadata with { PromisedTimeout = TimeSpan.FromSeconds(1) } });
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         Step(Write(3) with { Metadata = Metadata }, Receipt(1));
         CompleteEffect();
 
@@ -86,7 +91,7 @@ public sealed class EffectRunnerTests
     public void Committed_entries_and_reads_reach_the_state_machine_before_earlier_writes()
     {
         Step(Write(1), Send(1));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         Step(Write(2), Send(2), Apply(1), new Effect.ServeReads(Seq1(default(RequestId))));
 
         Assert.Equal(["write 1", "apply 1", "read"], started);
@@ -97,7 +102,7 @@ public sealed class EffectRunnerTests
     {
         appliesSynchronously = false;
         Step(Write(1));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         Step(Apply(1), Apply(2));
         Step(Write(2));
         Assert.Equal(["write 1", "apply 1"], started);
@@ -115,7 +120,7 @@ public sealed class EffectRunnerTests
     public void Snapshot_is_taken_after_earlier_writes_and_before_later_entries_are_applied()
     {
         Step(Write(1), Apply(1), new Effect.TakeSnapshot(Snapshot.LastIncluded, Snapshot.Configuration));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         Step(Apply(2));
         Assert.Equal(["apply 1", "write 1"], started);
 
@@ -127,7 +132,7 @@ public sealed class EffectRunnerTests
     public void Committed_entries_are_not_applied_before_an_earlier_snapshot_is_restored()
     {
         Step(Write(1), new Effect.RestoreSnapshot(Snapshot), Apply(2));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         Step(Write(3), Apply(3));
         Assert.Equal(["write 1"], started);
 
@@ -150,10 +155,10 @@ public sealed class EffectRunnerTests
     public void Writes_that_wait_for_a_running_write_are_merged_into_one()
     {
         Step(Write(1), Send(1));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         Step(Write(2), Send(2));
         Step(Write(3), Send(3));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
 
         CompleteEffect();
         Assert.Equal(["write 1", "send 1", "write 2-3"], started);
@@ -167,7 +172,7 @@ public sealed class EffectRunnerTests
     {
         var large = new Payload.Command(default, FirstUnanswered: 0, new byte[600_000]);
         Step(Write(1, large), Write(2, large), Write(3, large));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         CompleteEffect();
 
         Assert.Equal(["write 1-2", "write 3"], started);
@@ -177,7 +182,7 @@ public sealed class EffectRunnerTests
     public void Write_that_installs_a_snapshot_is_not_merged_into_an_earlier_write()
     {
         Step(Write(1), new Effect.WriteSnapshotChunk(Snapshot, 0, new byte[3]), Write(2) with { Snapshot = Snapshot }, Write(3));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         CompleteEffect();
         CompleteEffect();
         CompleteEffect();
@@ -189,7 +194,7 @@ public sealed class EffectRunnerTests
     public void No_effect_starts_after_the_node_has_halted()
     {
         Step(Write(1), Send(1));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         steps.OnError(new InvalidOperationException("halted"));
         CompleteEffect();
         Step(Send(2));
@@ -201,10 +206,10 @@ public sealed class EffectRunnerTests
     public void Failed_write_is_reported_and_later_effects_never_start()
     {
         Step(Write(1), Send(1));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
 
         running.Dequeue().OnError(new InvalidOperationException("the disk is full"));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
 
         Assert.Equal(["write 1", "the disk is full"], started);
     }
@@ -219,10 +224,11 @@ public sealed class EffectRunnerTests
             return () => unsubscribed = true;
         });
         using var runner = EffectRunner
-            .RunEffects(steps, effect => EffectInterpreter.ConfirmWrite((Effect.Persist)effect, write), inputQueue).Subscribe();
+            .RunEffects(steps, effect => EffectInterpreter.ConfirmWrite((Effect.Persist)effect, write), inputQueue, Limits.Default)
+            .Subscribe();
 
         Step(Write(1));
-        inputQueue.CompleteBatch();
+        CompleteBatch();
 
         Assert.True(unsubscribed);
     }
@@ -232,7 +238,7 @@ public sealed class EffectRunnerTests
     private void StoreMetadata()
     {
         Step(Write(1) with { Metadata = Metadata });
-        inputQueue.CompleteBatch();
+        CompleteBatch();
         CompleteEffect();
         started.Clear();
     }
@@ -242,7 +248,7 @@ public sealed class EffectRunnerTests
     {
         if (!running.TryDequeue(out var effect)) return;
         effect.OnCompleted();
-        inputQueue.CompleteBatch();
+        CompleteBatch();
     }
 
     private IObservable<Input> StartEffect(Effect effect)
@@ -267,6 +273,8 @@ public sealed class EffectRunnerTests
         return running.Last();
     }
 
+    private void CompleteBatch() => inputQueue.RunExclusively(() => { });
+
     private static Effect.Send Send(ulong term) => new(S2, new RaftMessage.RequestVoteReply(new Term(term), VoteGranted: true));
 
     private static Effect.Send Receipt(ulong term) =>
@@ -278,20 +286,5 @@ public sealed class EffectRunnerTests
     {
         var entry = new LogEntry(new LogPosition(new Term(1), new LogIndex(index)), payload ?? Payload.Noop.Instance);
         return new(new Term(1), None, None, LogPosition.Zero, new LogIndex(index - 1), Seq1(entry), entry.Position);
-    }
-
-    private sealed class FakeInputQueue : IInputQueue
-    {
-        private readonly Subject<Unit> batchCompleted = new();
-
-        public IObservable<Unit> BatchCompleted => batchCompleted;
-
-        public IObservable<Input> ProcessInputs(InputSources inputSources, Func<MonotonicTime> now) => Observable.Never<Input>();
-
-        public void RunExclusively(Action action) => action();
-
-        public IDisposable Open() => batchCompleted;
-
-        public void CompleteBatch() => batchCompleted.OnNext(Unit.Default);
     }
 }

@@ -89,7 +89,7 @@ public sealed class InputQueueTests : IDisposable
     {
         var queue = CreateQueue();
         var processed = new List<Input>();
-        using var _ = queue.ProcessInputs(InputSources, () => now).Subscribe(processed.Add);
+        using var _ = Merge(queue).Subscribe(processed.Add);
 
         internalInputs.OnNext(new Input.Tick());
         Assert.Empty(processed);
@@ -121,7 +121,7 @@ public sealed class InputQueueTests : IDisposable
     {
         var queue = CreateQueue();
         Exception? reason = null;
-        using var _ = queue.ProcessInputs(InputSources, () => now)
+        using var _ = Merge(queue)
             .Subscribe(_ => throw new InvalidOperationException("no"), failure => reason = failure);
         queue.Open();
 
@@ -135,7 +135,7 @@ public sealed class InputQueueTests : IDisposable
     {
         var queue = CreateQueue();
         Exception? reason = null;
-        using var _ = queue.ProcessInputs(InputSources, () => now).Subscribe(_ => { }, failure => reason = failure);
+        using var _ = Merge(queue).Subscribe(_ => { }, failure => reason = failure);
         queue.Open();
 
         internalInputs.OnError(new InvalidOperationException("the storage has failed"));
@@ -164,8 +164,8 @@ public sealed class InputQueueTests : IDisposable
     public void Thread_leaves_the_queue_to_another_thread_after_its_time_slice()
     {
         var (nextThread, processed) = (new TestScheduler(), 0);
-        var queue = new InputQueue(TimeSlice, nextThread);
-        queue.ProcessInputs(InputSources, () => now).Subscribe(_ =>
+        var queue = new InputQueue(nextThread) { IsInline = true };
+        Merge(queue).Subscribe(_ =>
         {
             now += TimeSlice * 0.75;
             if (++processed < 3) internalInputs.OnNext(new Input.Tick());
@@ -179,15 +179,47 @@ public sealed class InputQueueTests : IDisposable
         Assert.Equal(3, processed);
     }
 
-    private InputSources InputSources => new(Seq1(internalInputs.AsObservable()), messages, clientRequests);
+    [Fact]
+    public void Inputs_that_wait_for_the_scheduler_form_one_batch() => Assert.Equal([5], GetBatchSizes(BatchPlan.Immediate, gap: 0));
 
-    private InputQueue CreateQueue(TimeSpan? timeSlice = null) => new(timeSlice ?? TimeSpan.MaxValue, nodeScheduler);
+    [Fact]
+    public void Batch_ends_after_the_planned_number_of_items() => Assert.Equal([2, 2, 1], GetBatchSizes(new(TimeSpan.Zero, 2), gap: 0));
+
+    [Fact]
+    public void Inputs_that_arrive_during_the_planned_delay_join_the_batch() =>
+        Assert.Equal([3, 2], GetBatchSizes(new(TimeSpan.FromTicks(25), long.MaxValue), gap: 10));
+
+    /// <summary>Sends five inputs in virtual time, with a number of ticks between them.</summary>
+    private List<int> GetBatchSizes(BatchPlan plan, int gap)
+    {
+        var (scheduler, sizes, size) = (new TestScheduler(), new List<int>(), 0);
+        var queue = new InputQueue(scheduler) { PlanBatch = () => plan };
+        Merge(queue).Subscribe(_ => size++);
+        queue.Open();
+        scheduler.Start();
+        queue.BatchCompleted.Subscribe(_ => sizes.Add(Interlocked.Exchange(ref size, 0)));
+
+        for (var i = 0; i < 5; i++)
+        {
+            internalInputs.OnNext(new Input.Tick());
+            scheduler.AdvanceBy(gap);
+        }
+
+        scheduler.Start();
+        return sizes;
+    }
+
+    private IObservable<Input> Merge(InputQueue queue) =>
+        queue.Merge(messages, Seq<IObservable<Input>>(internalInputs, clientRequests), () => now);
+
+    private InputQueue CreateQueue(TimeSpan? timeSlice = null) =>
+        new(nodeScheduler) { IsInline = true, TimeSlice = timeSlice ?? TimeSpan.MaxValue };
 
     /// <summary>Opens a queue whose inputs are processed by the given function, and returns its results.</summary>
     private (InputQueue Queue, List<T> Results) Open<T>(Func<Input, T> process, TimeSpan? timeSlice = null)
     {
         var (queue, results) = (CreateQueue(timeSlice), new List<T>());
-        queue.ProcessInputs(InputSources, () => now).Subscribe(input => results.Add(process(input)));
+        Merge(queue).Subscribe(input => results.Add(process(input)));
         queue.Open();
         return (queue, results);
     }

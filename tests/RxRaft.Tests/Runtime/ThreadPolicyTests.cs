@@ -25,7 +25,7 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
     public ThreadPolicyTests()
     {
         policy = new(new NodeId(1), requests, watchScheduler: checks);
-        policy.InputQueue.ProcessInputs(new([], Observable.Never<Seq<Input.Receive>>(), requests.Inputs), () => MonotonicTime.Zero)
+        policy.InputQueue.Merge(Observable.Never<Seq<Input.Receive>>(), Seq1(requests.Inputs), () => MonotonicTime.Zero)
             .Subscribe(input => steps.Enqueue((input, Thread.CurrentThread.Name)));
         policy.InputQueue.Open();
     }

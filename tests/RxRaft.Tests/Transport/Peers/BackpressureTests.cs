@@ -84,10 +84,8 @@ public sealed class BackpressureTests : IDisposable
     /// <param name="busyThread">Completes when the node is no longer busy.</param>
     private IDisposable ProcessMessages(TestTransport node, out Task busyThread)
     {
-        var queue = new InputQueue(TimeSpan.FromMicroseconds(200), inputThread);
-        var subscription = queue.ProcessInputs(
-            new InputSources([], node.Transport.Received, Observable.Never<Input>()), () =>
-                MonotonicTime.Zero)
+        var queue = new InputQueue(inputThread) { IsInline = true };
+        var subscription = queue.Merge(node.Transport.Received, default, () => MonotonicTime.Zero)
             .Subscribe(input =>
             {
                 processedTerms.Add(((Input.Receive)input).Message.Term.Value);

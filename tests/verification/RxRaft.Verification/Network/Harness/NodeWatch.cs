@@ -15,7 +15,7 @@ internal sealed class NodeWatch(World world) : INodeThreads, INodeTelemetry
 
     public int OpenAttempts { get; private set; }
 
-    public IInputQueue InputQueue => Inner.InputQueue;
+    public InputQueue InputQueue => Inner.InputQueue;
     public IScheduler Node => Inner.Node;
     public IScheduler StateMachine => Inner.StateMachine;
     public ObserverScheduler Observers => Inner.Observers;

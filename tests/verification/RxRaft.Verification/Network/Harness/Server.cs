@@ -58,7 +58,8 @@ internal sealed class Server : Peer
 
     private NodeWatch CreateThreads(RequestQueue requests)
     {
-        Watch.Inner = new(Clock, requests) { StateMachine = Applying };
+        var batches = new BatchPlanner(World.Sockets.DrawBits(), BatchPlanner.InSwarms);
+        Watch.Inner = new(Clock, requests) { StateMachine = Applying, PlanBatch = batches.Next };
         return Watch;
     }
 }
