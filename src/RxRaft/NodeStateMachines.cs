@@ -70,11 +70,15 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
         var threads = runtime.Threads;
         var replica = new Replica(runtime.Clients.Pending, [.. appliers]);
         var dryRuns = new UpgradeDryRuns(threads.LeaderWork, threads.Timers, runtime.Report);
+        var recorder = appliers is [] ? null : runtime.CreateDigestRecorder(replica);
         var worker = new StateMachineWorker(
             replica, runtime.Options.Storage, runtime.Clients.Pending, threads.StateMachine, threads.Snapshots, runtime.Options.Protocol,
-            Progress, dryRuns, runtime.Report)
+            Progress, dryRuns)
         {
-            ReplayCheck = appliers is [] ? null : runtime.CreateReplayCheck(replica, Progress),
+            Recorder = recorder,
+            ReplayCheck = recorder is not null && runtime.View.State.Identity.Stored.ReplayDigest is { } digest
+                ? new(replica, digest, Progress)
+                : null,
         };
         runtime.Start(worker, appliers is [] ? null : new(Progress, replica.FormatCommand, threads.LeaderWork));
     }

@@ -20,7 +20,7 @@ internal sealed class NodeRuntime : IDisposable
     private readonly Subject<Input> reports = new();                // called from any thread; the input queue serializes them
     private Transition bootTransition;                              // only until the start: it has the whole recovered log
     private StrongBox<Exception?>? stopReason;                      // null while the node runs
-    private ReplayCheck? replayCheck;
+    private DigestRecorder? digests;
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <param name="options">The options as the user gave them.</param>
@@ -82,10 +82,9 @@ internal sealed class NodeRuntime : IDisposable
     /// <summary>Submits an input that has no answer. Can be called from any thread, also within a step.</summary>
     public void Report(Input input) => reports.OnNext(input);
 
-    /// <summary>Creates the check of these states, before <see cref="Start"/>; null if it is turned off.</summary>
-    public ReplayCheck? CreateReplayCheck(Replica replica, StateMachineProgress progress) => replayCheck = Options.Protocol.CheckReplay
-        ? new(replica, View.State.Identity.Stored.ReplayDigest, Threads.StateMachine, Threads.Snapshots, progress, Report)
-        : null;
+    /// <summary>Creates the recorder for these states, before <see cref="Start"/>; null if replays are not checked.</summary>
+    public DigestRecorder? CreateDigestRecorder(Replica replica) =>
+        digests = Options.Protocol.CheckReplay ? new(replica, Threads.StateMachine, Threads.Snapshots, Report) : null;
 
     /// <summary>Starts the node with its state machines. Without any, it needs no monitor.</summary>
     public void Start(StateMachineWorker stateMachine, StateMachineMonitor? monitor)
@@ -130,9 +129,9 @@ internal sealed class NodeRuntime : IDisposable
     public async Task StopAsync()
     {
         await LeaderWork.Stop(error: null).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (stopReason is null && replayCheck?.CanRecordWithin(Threads.MaxStopDelay) == true)
+        if (stopReason is null && digests?.CanRecordWithin(Threads.MaxStopDelay) == true)
         {
-            await StoreLastDigestAsync(replayCheck).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await StoreLastDigestAsync(digests).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);       // leaves the thread of the node's step
         }
 
@@ -144,9 +143,9 @@ internal sealed class NodeRuntime : IDisposable
     /// <returns>Whether a digest was reported. The node's state has it after the next step.</returns>
     public async Task<bool> TryUpdateDigestAsync(CancellationToken cancellationToken)
     {
-        if (replayCheck?.CanRecordWithin(Threads.MaxStopDelay) != true) return false;
+        if (digests?.CanRecordWithin(Threads.MaxStopDelay) != true) return false;
 
-        var reported = replayCheck.RecordAsync();
+        var reported = digests.RecordAsync();
         await reported.WaitAsync(Threads.MaxStopDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return reported.IsCompleted;
     }
@@ -155,10 +154,10 @@ internal sealed class NodeRuntime : IDisposable
     public void Dispose() => StopImmediately(reason: null);
 
     /// <summary>Covers the last commands too, because a new release is the usual reason for a stop.</summary>
-    private async Task StoreLastDigestAsync(ReplayCheck check)
+    private async Task StoreLastDigestAsync(DigestRecorder recorder)
     {
         using var timeout = new CancellationTokenSource(Threads.MaxStopDelay);
-        await check.RecordAsync().WaitAsync(timeout.Token).ConfigureAwait(false);
+        await recorder.RecordAsync().WaitAsync(timeout.Token).ConfigureAwait(false);
 
         // An answer waits until the writes before it are durable.
         await Operators.Submit(request => new Input.BeginShutdown(request), timeout.Token).ConfigureAwait(false);
@@ -240,7 +239,7 @@ internal sealed class NodeRuntime : IDisposable
 
         using var scope = Threads.Observers.EnterNode();
         pipeline.Dispose();
-        replayCheck?.Dispose();
+        digests?.Dispose();
         Options.Journal?.StopRecording();
         Observers.OnStopping(View.State);
         View.OnStopped(reason);

@@ -1,8 +1,11 @@
+using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.IO;
 using System.Linq;
 using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
 using System.Reactive.Linq;
+using System.Reactive.Subjects;
 using System.Threading;
 
 namespace RxRaft;
@@ -18,53 +21,151 @@ namespace RxRaft;
 /// <param name="settings">Has the limits.</param>
 /// <param name="progress">Tells a monitor what the state machines are doing.</param>
 /// <param name="dryRuns">Gets the states whose level could rise.</param>
-/// <param name="report">Passes the result of a digest to the node.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The end of Run disposes of the workers")]
 internal sealed class StateMachineWorker(
     Replica replica, IStorage storage, PendingRequests requests, IScheduler scheduler, IScheduler snapshotScheduler,
-    ProtocolOptions settings, StateMachineProgress progress, UpgradeDryRuns dryRuns, Action<Input> report)
+    ProtocolOptions settings, StateMachineProgress progress, UpgradeDryRuns dryRuns)
 {
     private readonly SnapshotWorker snapshots = new(storage, snapshotScheduler);
     private readonly ThrottledWorker digests = new(snapshotScheduler, timers: snapshotScheduler);
     private readonly int maxQueuedReads = settings.Limits.MaxPendingReads;
+    private readonly CompositeDisposable runningSnapshots = [];
     private int queuedReads;
 
-    /// <summary>The check of the replay after a restart; by default null, for no check.</summary>
+    /// <summary>Checks the replay after a restart. Null if there is no stored digest, or the check is turned off.</summary>
     public ReplayCheck? ReplayCheck { get; init; }
 
-    /// <summary>Creates a worker for one state machine, without timers and without a feed. For tests.</summary>
-    /// <param name="states">Gets every state with the index of its entry, and completes when the work ends.</param>
-    public static StateMachineWorker Create<TState>(
-        IStateMachine<TState> stateMachine, IStorage storage, PendingRequests requests,
-        IObserver<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler, Action<Input>? report = null)
+    /// <summary>Computes the digests for the check at the next restart. Null if that check is turned off.</summary>
+    public DigestRecorder? Recorder { get; init; }
+
+    private bool IsCheckingReplay => ReplayCheck is { IsComplete: false };
+
+    /// <summary>Processes the work items until the subscription ends. Subscribe only once.</summary>
+    /// <returns>The results, such as <see cref="Input.Applied"/>, from several threads. Fails when an invariant is broken.</returns>
+    public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => Observable.Create<Input>(results =>
     {
-        var progress = new StateMachineProgress();
-        var applier = new EntryApplier<TState>(
-            stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new()));
-        var dryRuns = new UpgradeDryRuns(snapshotScheduler, scheduler, report: _ => { });
-        return new(
-            new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, dryRuns,
-            report ?? (_ => { }));
+        var queue = new Subject<StateMachineWorkItem>();
+        return new CompositeDisposable(
+            queue.ObserveOn(scheduler).Subscribe(item => ProcessOrFail(item, results)),
+            replica.AddWakeUps(work).Subscribe(item => Admit(item, queue), failure => Fail(failure, results)),
+            runningSnapshots, dryRuns, digests, Disposable.Create(() => replica.End(reason: null)));
+    });
+
+    /// <summary>The algorithm counts a read only until it is confirmed, but it waits longest here if the state machine is slow.</summary>
+    private void Admit(StateMachineWorkItem item, Subject<StateMachineWorkItem> queue)
+    {
+        if (item is StateMachineWorkItem.Read(var reads))
+        {
+            if (Volatile.Read(ref queuedReads) >= maxQueuedReads)
+            {
+                Answer(reads, AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxPendingReads), maxQueuedReads));
+                return;
+            }
+
+            Interlocked.Add(ref queuedReads, reads.Count);
+        }
+
+        progress.OnQueued(item);
+        queue.OnNext(item);
     }
 
-    /// <returns>The results, such as <see cref="Input.Applied"/>; fails when an invariant is broken.</returns>
-    public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => replica.AddWakeUps(work)
-        .Where(TryAdmit)
-        .Do(progress.OnQueued)
-        .ObserveOn(scheduler)
-        .SelectMany(workItem =>
+    private void ProcessOrFail(StateMachineWorkItem item, IObserver<Input> results)
+    {
+        try
         {
-            var results = Process(workItem);
-            if (workItem is StateMachineWorkItem.Read read) Interlocked.Add(ref queuedReads, -read.Requests.Count);
-            else CheckTimers(isWakeUp: workItem is StateMachineWorkItem.CheckTimers);
+            var outcome = Process(item, results);
+            if (item is StateMachineWorkItem.Read read) Interlocked.Add(ref queuedReads, -read.Requests.Count);
+            else CheckTimers(isWakeUp: item is StateMachineWorkItem.CheckTimers);
             replica.OfferUpgrades(dryRuns);
             progress.OnCompleted();
-            return results;
-        })
-        .Do(_ => { }, replica.End)
-        .Finally(dryRuns.Dispose)
-        .Finally(digests.Dispose)
-        .Finally(() => replica.End(reason: null));
+            for (var i = 0; i < outcome.Count; i++) results.OnNext(outcome[i]);
+        }
+        catch (Exception failure)
+        {
+            Fail(failure, results);
+        }
+    }
+
+    /// <param name="laterResults">Gets the results of snapshots and digests, which other threads finish.</param>
+    /// <returns>The results that are known at once.</returns>
+    private Seq<Input> Process(StateMachineWorkItem item, IObserver<Input> laterResults) => item switch
+    {
+        StateMachineWorkItem.Restore(var snapshot, var bytes) => Restore(snapshot, bytes),
+        StateMachineWorkItem.Stop(var problem) => Stop(problem),
+        _ when replica.HasStopped => Drop(item),
+        StateMachineWorkItem.Apply apply => Apply(apply, laterResults),
+        StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
+        StateMachineWorkItem.CheckTimers => default,
+        StateMachineWorkItem.TakeSnapshot(var last, var configuration) => StartSnapshot(last, configuration, laterResults),
+        _ => throw Unreachable.Case(item),
+    };
+
+    private Seq<Input> Apply(StateMachineWorkItem.Apply item, IObserver<Input> laterResults)
+    {
+        var entries = item.Entries;
+        var (applied, failedCommands, statesToCheck) = IsCheckingReplay ? ReplayCheck!.Apply(entries) : replica.Apply(entries);
+        if (replica.HasStopped) Drop(item);
+        else if (!IsCheckingReplay) Recorder?.OnApplied(entries);
+
+        // Nodes whose replay is wrong could otherwise outvote the one that has not been restarted yet.
+        if (statesToCheck is [var first, ..] && !progress.IsStateUntrusted)
+        {
+            var check = entries[(int)(first.LastApplied.Value - entries[0].Index.Value)].Position;
+            digests.Enqueue(() => laterResults.OnNext(ComputeDigest(check, statesToCheck)), skipsPause: true);
+        }
+
+        return failedCommands.IsEmpty ? Seq1(applied) : failedCommands.Add(applied);
+    }
+
+    private Seq<Input> CompleteReads(Seq<RequestId> reads)
+    {
+        foreach (var request in reads) requests.CompleteRead(request);
+        return default;
+    }
+
+    private Seq<Input> StartSnapshot(LogPosition last, ClusterConfiguration configuration, IObserver<Input> laterResults)
+    {
+        var running = new SingleAssignmentDisposable();
+        runningSnapshots.Add(running);
+        running.Disposable = snapshots.Take(replica.Copy(), last, configuration)
+            .Subscribe(laterResults.OnNext, failure => Fail(failure, laterResults), () => runningSnapshots.Remove(running));
+        return default;
+    }
+
+    private Seq<Input> Restore(Snapshot snapshot, Stream bytes)
+    {
+        var clock = snapshotScheduler.StartStopwatch();
+        var results = replica.Restore(snapshot, bytes);
+        Recorder?.OnRestored(clock.Elapsed);
+        if (!replica.HasStopped) progress.IsStateUntrusted = false;
+        return results;
+    }
+
+    private Seq<Input> Stop(string problem)
+    {
+        progress.IsStateUntrusted = true;
+        return Seq1<Input>(replica.Stop(replica.Copy().DescribePrematureUse() is { } use ? $"{problem}. {use}" : problem));
+    }
+
+    /// <summary>Ends the requests of a work item that this node cannot do. Other nodes may still apply its commands.</summary>
+    private Seq<Input> Drop(StateMachineWorkItem item)
+    {
+        var dropped = item is StateMachineWorkItem.Apply(var entries) ? entries.Choose(entry => entry.Payload.RequestId)
+            : item is StateMachineWorkItem.Read(var reads) ? reads : [];
+        Answer(dropped, new RequestOutcome.Unknown());
+        return default;
+    }
+
+    private void Answer(IEnumerable<RequestId> waiting, RequestOutcome outcome)
+    {
+        foreach (var request in waiting) requests.Answer(request, outcome);
+    }
+
+    private void CheckTimers(bool isWakeUp)
+    {
+        progress.OnStarted(StateMachineActivity.CheckingTimers, LogIndex.Zero);
+        replica.CheckTimers(isWakeUp);
+    }
 
     /// <summary>Computes the digest with which the nodes compare their states.</summary>
     private Input ComputeDigest(LogPosition position, IStateCopy[] states)
@@ -83,81 +184,9 @@ internal sealed class StateMachineWorker(
         }
     }
 
-    /// <summary>The algorithm counts a read only until it is confirmed, but it waits longest here if the state machine is slow.</summary>
-    private bool TryAdmit(StateMachineWorkItem workItem)
+    private void Fail(Exception failure, IObserver<Input> results)
     {
-        if (workItem is not StateMachineWorkItem.Read(var reads)) return true;
-
-        if (Volatile.Read(ref queuedReads) < maxQueuedReads)
-        {
-            Interlocked.Add(ref queuedReads, reads.Count);
-            return true;
-        }
-
-        var busy = AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxPendingReads), maxQueuedReads);
-        foreach (var request in reads) requests.Answer(request, busy);
-        return false;
-    }
-
-    private void CheckTimers(bool isWakeUp)
-    {
-        progress.OnStarted(StateMachineActivity.CheckingTimers, LogIndex.Zero);
-        replica.CheckTimers(isWakeUp);
-    }
-
-    private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
-    {
-        StateMachineWorkItem.Restore(var snapshot, var bytes) => Restore(snapshot, bytes),
-        StateMachineWorkItem.Stop(var problem) => Stop(problem),
-        _ when replica.HasStopped => Drop(workItem),
-        StateMachineWorkItem.Apply apply => Apply(apply),
-        StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
-        StateMachineWorkItem.CheckTimers => Observable.Empty<Input>(),
-        StateMachineWorkItem.TakeSnapshot(var last, var configuration) => snapshots.Take(replica.Copy(), last, configuration),
-        _ => throw Unreachable.Case(workItem),
-    };
-
-    private IObservable<Input> Restore(Snapshot snapshot, Stream bytes)
-    {
-        var results = ReplayCheck?.Restore(snapshot, bytes) ?? replica.Restore(snapshot, bytes);
-        if (!replica.HasStopped) progress.IsStateUntrusted = false;
-        return results.ToObservable(Scheduler.Immediate);
-    }
-
-    private IObservable<Input> Stop(string problem)
-    {
-        progress.IsStateUntrusted = true;
-        return Observable.Return<Input>(replica.Stop(replica.Copy().DescribePrematureUse() is { } use ? $"{problem}. {use}" : problem));
-    }
-
-    private IObservable<Input> Apply(StateMachineWorkItem.Apply workItem)
-    {
-        var (applied, failedCommands, statesToCheck) = ReplayCheck?.Apply(workItem.Entries) ?? replica.Apply(workItem.Entries);
-        if (replica.HasStopped) Drop(workItem);
-
-        var results = Observable.Return<Input>(applied);
-        if (!failedCommands.IsEmpty) results = failedCommands.ToObservable(Scheduler.Immediate).Concat(results);
-
-        // Nodes whose replay is wrong could otherwise outvote the one that has not been restarted yet.
-        if (statesToCheck is not [var first, ..] || progress.IsStateUntrusted) return results;
-
-        var check = workItem.Entries[(int)(first.LastApplied.Value - workItem.Entries[0].Index.Value)].Position;
-        digests.Enqueue(() => report(ComputeDigest(check, statesToCheck)), skipsPause: true);
-        return results;
-    }
-
-    private IObservable<Input> CompleteReads(Seq<RequestId> reads)
-    {
-        foreach (var request in reads) requests.CompleteRead(request);
-        return Observable.Empty<Input>();
-    }
-
-    /// <summary>Ends the requests of a work item that this node cannot do. Other nodes may still apply its commands.</summary>
-    private IObservable<Input> Drop(StateMachineWorkItem workItem)
-    {
-        var dropped = workItem is StateMachineWorkItem.Apply(var entries) ? entries.Choose(entry => entry.Payload.RequestId)
-            : workItem is StateMachineWorkItem.Read(var reads) ? reads : [];
-        foreach (var request in dropped) requests.Answer(request, new RequestOutcome.Unknown());
-        return Observable.Empty<Input>();
+        replica.End(failure);
+        results.OnError(failure);
     }
 }

@@ -55,9 +55,7 @@ public sealed class StateMachineWorkerTests
     [Fact]
     public void Snapshot_that_is_too_large_for_its_serializer_fails_before_the_log_depends_on_it()
     {
-        var worker = StateMachineWorker.Create(
-            ListStateMachine.Instance, new LargeSnapshotStorage(), requests, states,
-            ImmediateScheduler.Instance, ImmediateScheduler.Instance);
+        var worker = CreateWorker(ListStateMachine.Instance, new LargeSnapshotStorage(), ImmediateScheduler.Instance);
         using var subscription = worker.Run(workItems).OfType<Input.SnapshotFailed>()
             .Subscribe(failed => events.Add($"discarded: {failed.Problem}"));
         workItems.OnNext(new StateMachineWorkItem.Apply(toSeq(OpenSession)));
@@ -75,8 +73,7 @@ public sealed class StateMachineWorkerTests
     {
         var snapshotScheduler = new TestScheduler();
         var storage = new EndlessSnapshotStorage();
-        var worker = StateMachineWorker.Create(
-            ListStateMachine.Instance, storage, requests, states, ImmediateScheduler.Instance, snapshotScheduler);
+        var worker = CreateWorker(ListStateMachine.Instance, storage, snapshotScheduler);
         var subscription = worker.Run(workItems).Subscribe();
         workItems.OnNext(new StateMachineWorkItem.TakeSnapshot(LogPosition.Zero, ClusterConfiguration.Of(1)));
         snapshotScheduler.AdvanceBy(1);
@@ -90,8 +87,7 @@ public sealed class StateMachineWorkerTests
     [Fact]
     public void Snapshot_that_does_not_fit_on_the_disk_fails_without_halting_the_node()
     {
-        var worker = StateMachineWorker.Create(
-            ListStateMachine.Instance, new FullStorage(), requests, states, ImmediateScheduler.Instance, ImmediateScheduler.Instance);
+        var worker = CreateWorker(ListStateMachine.Instance, new FullStorage(), ImmediateScheduler.Instance);
         var inputs = new List<Input>();
         using var subscription = worker.Run(workItems).Subscribe(inputs.Add);
 
@@ -105,9 +101,8 @@ public sealed class StateMachineWorkerTests
     public void Digest_is_computed_in_the_background_for_the_latest_check_only()
     {
         var (background, digests) = (new TestScheduler(), new List<Input>());
-        var worker = StateMachineWorker.Create(
-            ListStateMachine.Instance, new InMemoryStorage(), requests, states, ImmediateScheduler.Instance, background, digests.Add);
-        using var subscription = worker.Run(workItems).Subscribe();
+        var worker = CreateWorker(ListStateMachine.Instance, new InMemoryStorage(), background);
+        using var subscription = worker.Run(workItems).Where(result => result is not Input.Applied).Subscribe(digests.Add);
 
         workItems.OnNext(new StateMachineWorkItem.Apply(toSeq(OpenSession.Append(Check(2)))));
         workItems.OnNext(new StateMachineWorkItem.Apply(Seq(Command(3, 1, "a"), Check(4), Command(5, 2, "b"))));
@@ -126,13 +121,22 @@ public sealed class StateMachineWorkerTests
         new(new Term(1), new LogIndex(index)),
         new Payload.Command(new(Session, sequence), FirstUnanswered: 1, Encoding.UTF8.GetBytes(text)));
 
+    /// <summary>Creates a worker for one state machine, without timers and without a feed.</summary>
+    private StateMachineWorker CreateWorker(ListStateMachine stateMachine, IStorage storage, IScheduler snapshotScheduler)
+    {
+        var (progress, scheduler) = (new StateMachineProgress(), ImmediateScheduler.Instance);
+        var applier = new EntryApplier<Arr<string>>(
+            stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new()));
+        var dryRuns = new UpgradeDryRuns(snapshotScheduler, scheduler, report: _ => { });
+        return new(new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, dryRuns);
+    }
+
     private void Run(ListStateMachine stateMachine)
     {
         states.Subscribe(
             applied => events.Add($"{applied.Index} {string.Join(' ', applied.State)}"),
             failure => events.Add($"states: {failure.Message}"));
-        StateMachineWorker.Create(
-                stateMachine, new InMemoryStorage(), requests, states, ImmediateScheduler.Instance, ImmediateScheduler.Instance)
+        CreateWorker(stateMachine, new InMemoryStorage(), ImmediateScheduler.Instance)
             .Run(workItems)
             .Subscribe(
                 input => events.Add(
