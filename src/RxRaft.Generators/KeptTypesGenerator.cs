@@ -32,12 +32,12 @@ internal sealed class KeptTypesGenerator : IIncrementalGenerator
     private static IEnumerable<string> ListCalls(Compilation compilation)
     {
         var hasModuleInitializers = compilation is CSharpCompilation { LanguageVersion: >= LanguageVersion.CSharp9 };
-        var usesRxRaft = compilation.AssemblyName != "RxRaft" && compilation.GetTypeByMetadataName("RxRaft.KeptTypes") is not null;
+        var usesRxRaft = compilation.GetTypeByMetadataName("RxRaft.KeptTypes") is not null;
         if (!hasModuleInitializers || !usesRxRaft || !FindRoots(compilation).Any()) return [];
 
         // By default the compiler does not load the private fields of other assemblies.
         compilation = compilation.WithOptions(compilation.Options.WithMetadataImportOptions(MetadataImportOptions.All));
-        var contexts = GetOwnTypes(compilation).Where(type => IsPlainContext(type, compilation))
+        var contexts = GetOwnTypes(compilation).Where(type => compilation.AssemblyName != "RxRaft" && IsPlainContext(type, compilation))
             .Select(type => $"AddContext(() => {type.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat)}.Default)");
         return TypeGraph.FindAll(FindRoots(compilation), new ValueParts(compilation).Find).SelectMany(ListCalls).Concat(contexts);
     }

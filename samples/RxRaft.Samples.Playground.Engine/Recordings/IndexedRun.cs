@@ -192,8 +192,8 @@ internal sealed class IndexedRun
         try
         {
             var parts = new Stack<Journals.SavedState>([Decode(position)!.StateAfter!]);
-            var state = TreeCodec.Read<NodeState>(Journals.Tree.Parser.ParseFrom(parts.Peek().State));
-            var (log, first) = (LogCodec.BeforeEntries(state.Log), state.Log.Base.Index.Value);
+            var state = JournalJson.Read<NodeState>(parts.Peek().State.Span);
+            var (log, first) = (JournalJson.BeforeEntries(state.Log), state.Log.Base.Index.Value);
             for (var number = savedPositions.BinarySearch(position) - 1; parts.Peek().KeptThrough > first; number--)
             {
                 if (knownStates.TryGetValue(savedPositions[number], out var earlier))

@@ -15,7 +15,6 @@ namespace RxRaft.Samples.Playground;
 internal sealed class JournalIndex
 {
     private const long MaxTicks = 36_500 * TimeSpan.TicksPerDay;        // sums of times from a crafted file must not overflow
-    private const int MinItemLimit = 1 << 16;
 
     private readonly ReadOnlyMemory<byte> bytes;
     private readonly JournalReader reader;
@@ -31,7 +30,7 @@ internal sealed class JournalIndex
     public JournalIndex(string name, ReadOnlyMemory<byte> bytes)
     {
         (Name, this.bytes) = (name, bytes);
-        reader = new(name, bytes, Math.Clamp(bytes.Length, MinItemLimit, StepReader.MaxItemsPerRecord));
+        reader = new(name, bytes);
         IsCluster = bytes.Span.StartsWith(JournalRecordFormat.ClusterMagic);
         IsJournal = IsCluster || bytes.Span.StartsWith(JournalRecordFormat.Magic);
         BytesRead = IsJournal ? JournalRecordFormat.Magic.Length : 0;

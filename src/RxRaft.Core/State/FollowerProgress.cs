@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace RxRaft.Protocol;
 
 /// <summary>What a leader has recorded about the log of one follower.</summary>
@@ -46,6 +48,7 @@ public abstract record FollowerProgress
     /// </param>
     /// <param name="InflightAppends">Appends with entries that are not acknowledged yet, oldest first.</param>
     /// <param name="SentCommitIndex">The commit index that was last sent to the follower.</param>
+    [method: JsonConstructor]
     public sealed record Replicate(
         Round LastAnsweredRound, LogIndex MatchIndex, LogIndex NextIndex, Seq<InflightAppend> InflightAppends, LogIndex SentCommitIndex)
         : FollowerProgress(LastAnsweredRound, MatchIndex)

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -17,6 +18,7 @@ public sealed record Limits
     public int MaxAppendBytes { get; init; } = 256 << 10;
 
     /// <summary>The maximum number of unacknowledged appends with entries per follower. Default: 64.</summary>
+    [JsonInclude]       // simulations vary it, and the replay of their journals needs it
     internal int MaxInflightAppends { get; init; } = 64;
 
     /// <summary>
@@ -60,6 +62,7 @@ public sealed record Limits
     /// The maximum number of unacknowledged snapshot chunks per follower. A transfer begins with two, and uses more as far as the link
     /// and <see cref="MaxInflightBytes"/> allow. Default: 256.
     /// </summary>
+    [JsonInclude]
     internal int MaxInflightChunks { get; init; } = 256;
 
     /// <summary>
@@ -89,6 +92,7 @@ public sealed record Limits
     /// The maximum number of committed entries that a learner may lack to become a voter at once. If it lacks more, it must first show that
     /// it stores committed entries within an election timeout. Default: 128.
     /// </summary>
+    [JsonInclude]
     internal int MaxPromotionLag { get; init; } = 128;
 
     /// <summary>

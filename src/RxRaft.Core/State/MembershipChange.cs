@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -37,6 +38,9 @@ public abstract record MembershipChange
             ArgumentNullException.ThrowIfNull(learners);
             (Voters, Learners) = (voters.ToValueList(), learners.ToValueList());
         }
+
+        [JsonConstructor]
+        internal Replace() : this([], []) { }
 
         /// <summary>The voters after the change, ordered by id.</summary>
         public IReadOnlyList<NodeId> Voters { get; init => field = value.ToSortedIds(); }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace RxRaft;
 
 /// <summary>When a node takes a snapshot of its state machine, and how many entries then stay in the log.</summary>
@@ -26,6 +28,7 @@ public sealed record SnapshotPolicy
     /// is taken as soon as snapshots then use at most a tenth of the time. A higher value costs less work, but more memory and a longer
     /// restart. 0 ignores the size of the snapshot. Default: 3.
     /// </summary>
+    [JsonInclude]       // simulations vary it, and the replay of their journals needs it
     internal double ExpansionFactor { get; init; } = 3;
 
     /// <summary>
@@ -58,6 +61,7 @@ public sealed record SnapshotPolicy
     public long MaxCatchUpBytes { get; init; } = 256 << 20;
 
     /// <summary>The rate at which a follower must catch up, so that the leader keeps its entries. Above 0; default: 64 KiB.</summary>
+    [JsonInclude]
     internal long MinCatchUpBytesPerSecond { get; init; } = 64 << 10;
 
     /// <summary>

@@ -13,7 +13,7 @@ namespace RxRaft.Testing;
 /// </remarks>
 public sealed class ClusterJournal
 {
-    private readonly SendBuffer records = new();
+    private readonly ByteWriter records = new();
     private readonly StepWriter stepWriter = new();
     private readonly Dictionary<NodeId, StateSaver> stateSavers = [];
     private readonly Dictionary<NodeId, TimeSpan> pauseEnds = [];
@@ -41,7 +41,7 @@ public sealed class ClusterJournal
             var transition = algorithm(state, input);
             var (saver, isOtherState) = (stateSavers[state.Self], algorithm != Raft.Step && CompareWithReleased(state, input, transition));
             after = transition.State;
-            saved = isOtherState ? saver.Save(after) : saver.SaveIfDue(after, records.Count, Cluster.Now.Ticks);
+            saved = isOtherState ? saver.Save(after) : saver.SaveIfDue(after, records.Length, Cluster.Now.Ticks);
             saved?.IsVariant = isOtherState;
             return transition;
         }
@@ -69,7 +69,7 @@ public sealed class ClusterJournal
         WriteEndedPauses();
         var text = failure is null ? "" : $"{failure.Property}: {failure.Detail}";
         var (offset, time) = symptoms.Where(symptom => text.Contains(symptom.Key, StringComparison.Ordinal))
-            .Select(symptom => symptom.Value).Append((records.Count, Cluster.Now)).Min();
+            .Select(symptom => symptom.Value).Append((records.Length, Cluster.Now)).Min();
         var header = new Journals.ClusterHeader
         {
             Format = JournalRecordFormat.Version,
@@ -78,13 +78,13 @@ public sealed class ClusterJournal
             Failure = text,
             IsVariant = isVariant,
         };
-        var file = new SendBuffer();
-        file.Append(JournalRecordFormat.ClusterMagic.ToArray());
+        var file = new ByteWriter();
+        file.WriteBytes(JournalRecordFormat.ClusterMagic);
         JournalRecordFormat.WriteRecord(JournalRecordType.ClusterHeader, header, file);
-        file.Append(records.WrittenMemory[..offset]);
+        file.WriteBytes(records.Written[..offset]);
         if (failure is not null)
             JournalRecordFormat.WriteRecord(JournalRecordType.ClusterEvent, CreateEvent(Kind.Failed, time, "Failed"), file);
-        file.Append(records.WrittenMemory[offset..]);
+        file.WriteBytes(records.Written[offset..]);
         return file.WrittenMemory.ToArray();
     }
 
@@ -118,7 +118,7 @@ public sealed class ClusterJournal
                 JournalStateEncoding.WriteCheckpoint(new() { IsRunStart = true, StartTime = time.Ticks }, state, records);
                 break;
             case SimulationEvent.Stepped stepped:
-                foreach (var alarm in stepped.Transition.State.Alarms) symptoms.TryAdd(alarm.Message, (records.Count, time));
+                foreach (var alarm in stepped.Transition.State.Alarms) symptoms.TryAdd(alarm.Message, (records.Length, time));
                 break;
             case SimulationEvent.Crashed crashed: WriteNodeEvent(Kind.Stopped, time, crashed.Node, "Crashed"); break;
             case SimulationEvent.Stopped stopped: WriteNodeEvent(Kind.Stopped, time, stopped.Node, "Stopped"); break;
@@ -137,7 +137,7 @@ public sealed class ClusterJournal
                 break;
         }
 
-        if (Cluster.Violation is { } violation) symptoms.TryAdd(violation.Message, (records.Count, time));
+        if (Cluster.Violation is { } violation) symptoms.TryAdd(violation.Message, (records.Length, time));
     }
 
     /// <summary>The simulation has no event for the end of a pause.</summary>

@@ -1,6 +1,10 @@
+using System.Collections;
 using System.Collections.Generic;
 using System.Globalization;
 using System.Linq;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
 
 namespace RxRaft.Testing;
 
@@ -8,6 +12,9 @@ namespace RxRaft.Testing;
 internal static class NodeStateComparison
 {
     private const string MissingValue = "-";
+
+    private static readonly string[] LogProperties =
+        [nameof(RaftLog.Snapshot), nameof(RaftLog.Base), nameof(RaftLog.Last), nameof(RaftLog.Size), nameof(RaftLog.Configuration)];
 
     private static readonly (string Path, string Text)[] NoFields = [];
 
@@ -62,7 +69,7 @@ internal static class NodeStateComparison
     private static bool HasEntry(RaftLog log, LogIndex index) => index > log.Base.Index && index <= log.LastIndex;
 
     private static IEnumerable<(string Path, string Text)> GetFields(NodeState state, LogIndex[] entryIndexes) =>
-        TreeCodec.For(typeof(NodeState)).GetParts(state)!.SelectMany(part => part.Value is RaftLog log
+        GetParts(state)!.SelectMany(part => part.Value is RaftLog log
             ? GetFields(part.Name, part.Type, log).Concat(entryIndexes.Where(index => HasEntry(log, index))
                 .SelectMany(index => GetFields($"{part.Name}[{index}]", typeof(LogEntry), log[index])))
             : GetFields(part.Name, part.Type, part.Value));
@@ -70,8 +77,7 @@ internal static class NodeStateComparison
     private static IEnumerable<(string Path, string Text)> GetFields(string path, Type type, object? value)
     {
         if (value is null) return [(path, "none")];
-        if (value is ClusterConfiguration or NodeIds or LogPosition or RequestId
-            || TreeCodec.For(type).GetParts(value) is not { } parts)
+        if (value is ClusterConfiguration or LogPosition or RequestId || GetParts(value) is not { } parts)
             return [(path, FormatValue(value))];
 
         var allParts = parts.ToArray();
@@ -80,6 +86,29 @@ internal static class NodeStateComparison
         var partPath = type.IsAbstract && path.Length > 0 ? $"{path}.{caseName}" : path;
         return ownField.Concat(allParts.SelectMany(part => GetFields(JoinPath(partPath, part.Name), part.Type, part.Value)));
     }
+
+    /// <summary>Returns the parts of a value with their names; null for a value that is shown as a whole, such as a number or a set.</summary>
+    private static IEnumerable<(string Name, Type Type, object? Value)>? GetParts(object value)
+    {
+        var type = value.GetType();
+        var arguments = type.GenericTypeArguments;
+        if (value is RaftLog log) return GetProperties(log, LogProperties.Select(name => type.GetProperty(name)!));
+        if (value is IOptional option) return option.MatchUntypedUnsafe(item => GetParts(item), () => null);
+        if (value is ITuple tuple) return arguments.Select((itemType, i) => (TextFormat.Invariant($"{i + 1}"), itemType, tuple[i]));
+        if (ValueShape.IsOneOf(type, typeof(Seq<>)))
+            return ((IEnumerable)value).Cast<object?>().Select((item, i) => (TextFormat.Invariant($"[{i}]"), arguments[0], item));
+        if (ValueShape.IsOneOf(type, typeof(Map<,,>)))
+            return ((IEnumerable)value).Cast<ITuple>().Select(pair => ($"[{pair[0]}]", arguments[2], pair[1]));
+        if (value is IEnumerable or Enum || type.Assembly != typeof(NodeState).Assembly) return null;
+
+        var stored = type.GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .Where(property => property.CanWrite && (property.GetMethod!.IsPublic || property.IsDefined(typeof(JsonIncludeAttribute))))
+            .ToArray();
+        return type.IsValueType && stored.Length == 1 ? null : GetProperties(value, stored);
+    }
+
+    private static IEnumerable<(string Name, Type Type, object? Value)> GetProperties(object value, IEnumerable<PropertyInfo> properties) =>
+        properties.Select(property => (property.Name, property.PropertyType, property.GetValue(value)));
 
     private static string JoinPath(string path, string name) =>
         path.Length == 0 ? name : name.StartsWith('[') ? path + name : $"{path}.{name}";

@@ -12,14 +12,12 @@ namespace RxRaft.Transport;
 /// </remarks>
 internal sealed class MessageReader
 {
-    private const int LargeMessageSize = 256 << 10;
-
     private readonly int maxPayloads;
     private readonly EnvelopeCache envelopes = new();
     private readonly MessageParser<Proto.AppendEntries> appendParser;
     private readonly MessageParser<Proto.AppendEntriesReply> appendReplyParser;
     private readonly Proto.AppendEntriesReply appendReply = new();
-    private Proto.AppendEntries append = new() { Entries = new() };
+    private readonly Proto.AppendEntries append = new();
     private Seq<UnavailableVoter> unavailableVoters = [];
 
     /// <summary>Creates a reader for one connection. Not thread-safe.</summary>
@@ -58,19 +56,13 @@ internal sealed class MessageReader
         }
     }
 
-    private RaftMessage.AppendEntries? ReadAppendEntries(ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
+    private RaftMessage.AppendEntries ReadAppendEntries(ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
     {
         var sender = envelopes.Decode(ref message);
         var proto  = Parse(appendParser, message);
-        var reader = new PayloadReader(proto.Entries, attachment, maxPayloads, withTerms: true);
-        if (!reader.HasOnlyKnownKinds) return null;
-        if (proto.PrevLogIndex > ulong.MaxValue - (ulong)reader.Count)
-            throw new InvalidFrameException(
-                $"{reader.Count} entries after index {proto.PrevLogIndex} exceed the last possible index, {ulong.MaxValue}");
-
-        var entries = reader.ReadEntries(new(proto.PrevLogIndex));
-        reader.RequireFullyRead();
-        if (message.Length > LargeMessageSize) append = new() { Entries = new() };
+        var bytes  = CreateReader(attachment);
+        var entries = attachment.IsEmpty ? [] : bytes.ReadEntries(after: new(proto.PrevLogIndex), maxPayloads);
+        RequireEnd(bytes);
         return new(
             new Term(proto.Term), new Round(proto.Round), new LogPosition(new(proto.PrevLogTerm), new(proto.PrevLogIndex)),
             entries, new LogIndex(proto.LeaderCommit))
@@ -131,28 +123,24 @@ internal sealed class MessageReader
         };
     }
 
-    private RaftMessage.Forward? ReadForward(ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
+    private RaftMessage.Forward ReadForward(ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
     {
         var sender = envelopes.Decode(ref message);
-        var proto   = Parse(Proto.Forward.Parser, message);
-        var columns = proto.Proposals ?? new();
-        var reader  = new PayloadReader(columns, attachment, maxPayloads, withTerms: false);
-        if (!reader.HasOnlyKnownKinds) return null;
-        if (reader.Count == 0) throw new InvalidFrameException("Forward has 0 proposals: it must have at least 1");
+        var proto  = Parse(Proto.Forward.Parser, message);
+        var bytes  = CreateReader(attachment);
+        var proposals = bytes.ReadProposals(maxPayloads);
+        if (proposals.IsEmpty) throw new InvalidFrameException("Forward has 0 proposals: it must have at least 1");
 
-        var proposals = new Proposal[reader.Count];
-        var read      = 0;
-        for (var run = 0; run < columns.RunKind.Count; run++)
-        {
-            for (var left = columns.RunLength[run]; left > 0; left--)
-                proposals[read++] = reader.ReadNext(columns.RunKind[run]) is { RequestId.IsSome: true } payload
-                    ? new(payload)
-                    : throw new InvalidFrameException(
-                        $"A proposal has payload kind {columns.RunKind[run]}: it must be a command, open a session or claim a stream");
-        }
+        RequireEnd(bytes);
+        return new(new Term(proto.Term), proposals) { Sender = sender };
+    }
 
-        reader.RequireFullyRead();
-        return new(new Term(proto.Term), proposals.AsSeq()) { Sender = sender };
+    private static ByteReader CreateReader(in ReadOnlySequence<byte> attachment) =>
+        new(attachment.IsSingleSegment ? attachment.First : attachment.ToArray());
+
+    private static void RequireEnd(ByteReader attachment)
+    {
+        if (attachment.Remaining > 0) throw attachment.CreateException($"{attachment.Remaining} bytes follow the last entry");
     }
 
     /// <exception cref="InvalidProtocolBufferException">The message is malformed.</exception>
@@ -165,7 +153,6 @@ internal sealed class MessageReader
         append.Shortage = 0;
         append.UnavailableVoters.Clear();
         append.VoterProblems.Clear();
-        PayloadWriter.Clear(append.Entries);
         return append;
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Google.Protobuf;
 using Kind = RxRaft.Proto.Kind;
 using Result = RxRaft.Proto.AppendEntriesReply.Types.Result;
@@ -12,85 +11,74 @@ internal sealed class MessageWriter(int maximum)
     /// <summary>The smallest <see cref="LogEntry.Size"/> of an entry, in bytes.</summary>
     public static readonly int MinEntrySize = LogEntry.SizeOf(Payload.Noop.Instance);
 
-    private readonly Proto.AppendEntries append = new() { Entries = new() };
+    private readonly Proto.AppendEntries append = new();
     private readonly Proto.AppendEntriesReply appendReply = new();
-    private readonly Proto.Payloads columns = new();
     private readonly EnvelopeCache envelopes = new();
 
     /// <summary>Appends a message to a buffer, as one frame.</summary>
     /// <returns>False if the message is too large for one frame. The contents of the buffer are then unchanged.</returns>
-    public bool TryWrite(RaftMessage message, SendBuffer buffer)
+    public bool TryWrite(RaftMessage message, ByteWriter buffer)
     {
-        var start = BeginFrame(buffer);
-        buffer.Write(envelopes.Encode(message.Sender));
-        var fits = message switch
-        {
-            RaftMessage.AppendEntries append =>
-                TryWrite(Kind.AppendEntries, ToProto(append, out var length), buffer, start, append.Entries.Count, length),
-            RaftMessage.Forward forward =>
-                TryWrite(Kind.Forward, ToProto(forward, out var length), buffer, start, forward.Proposals.Count, length),
-            RaftMessage.InstallSnapshot chunk =>
-                TryWrite(Kind.InstallSnapshot, ControlMessageWriter.ToProto(chunk), buffer, start, 0, chunk.Data.Length),
-            RaftMessage.AppendEntriesReply reply =>
-                TryWrite(Kind.AppendEntriesReply, ToProto(reply), buffer, start, 0, 0),
-            _ => TryWrite(ControlMessageWriter.GetKind(message), ControlMessageWriter.ToProto(message), buffer, start, 0, 0),
-        };
-        if (fits) WriteAttachment(message, buffer);
-        else buffer.Truncate(start);
+        if (CountPayloads(message) > maximum / MinEntrySize) return false;
+
+        var start = buffer.Length;
+        buffer.Reserve(FrameHeader.HeaderLength);
+        buffer.WriteBytes(envelopes.Encode(message.Sender));
+        var (kind, proto) = ToProto(message);
+        proto.WriteTo(buffer);
+        var attachmentStart = buffer.Length;
+        WriteAttachment(message, buffer);
+        WriteHeader(kind, buffer, start, attachmentStart);
+
+        var fits = buffer.Length - start <= maximum;
+        if (!fits) buffer.Truncate(start);
         return fits;
     }
 
+    /// <summary>Returns the number of entries or proposals in a message.</summary>
+    public static int CountPayloads(RaftMessage message) =>
+        (message as RaftMessage.AppendEntries)?.Entries.Count ?? (message as RaftMessage.Forward)?.Proposals.Count ?? 0;
+
     /// <summary>Appends a handshake message to a buffer, as one frame.</summary>
-    public static void WritePlainMessage(Kind kind, IMessage message, SendBuffer buffer)
+    public static void WritePlainMessage(Kind kind, IMessage message, ByteWriter buffer)
     {
-        var start = BeginFrame(buffer);
-        WriteMessageAndHeader(kind, message, buffer, start, attachmentLength: 0);
-    }
-
-    private bool TryWrite(Kind kind, IMessage message, SendBuffer buffer, int start, int payloadCount, long attachmentLength)
-    {
-        if (attachmentLength > maximum || payloadCount > maximum / MinEntrySize) return false;
-
-        WriteMessageAndHeader(kind, message, buffer, start, (int)attachmentLength);
-        return buffer.Count - start + attachmentLength <= maximum;
-    }
-
-    /// <summary>Leaves room for the header of a frame, and returns its offset.</summary>
-    private static int BeginFrame(SendBuffer buffer)
-    {
-        var start = buffer.Count;
-        buffer.GetSpan(FrameHeader.HeaderLength);
-        buffer.Advance(FrameHeader.HeaderLength);
-        return start;
-    }
-
-    private static void WriteMessageAndHeader(
-        Kind kind, IMessage message, SendBuffer buffer, int start, int attachmentLength)
-    {
+        var start = buffer.Length;
+        buffer.Reserve(FrameHeader.HeaderLength);
         message.WriteTo(buffer);
-
-        var messageStart = start + FrameHeader.HeaderLength;
-        var header       = new FrameHeader(kind, buffer.Count - messageStart, attachmentLength);
-        header.Write(buffer[start..messageStart]);
+        WriteHeader(kind, buffer, start, attachmentStart: buffer.Length);
     }
 
-    private static void WriteAttachment(RaftMessage message, SendBuffer buffer)
+    /// <summary>Fills in the header of the frame with which the buffer ends.</summary>
+    private static void WriteHeader(Kind kind, ByteWriter buffer, int start, int attachmentStart)
     {
-        if (message is RaftMessage.AppendEntries append) PayloadWriter.AppendCommandBytes(append.Entries, buffer);
-        else if (message is RaftMessage.Forward forward) PayloadWriter.AppendCommandBytes(forward.Proposals, buffer);
-        else if (message is RaftMessage.InstallSnapshot chunk) buffer.Append(chunk.Data);
+        var messageStart = start + FrameHeader.HeaderLength;
+        new FrameHeader(kind, attachmentStart - messageStart, buffer.Length - attachmentStart).Write(buffer.Written[start..messageStart]);
     }
 
-    private Proto.AppendEntries ToProto(RaftMessage.AppendEntries message, out long attachmentLength)
+    private static void WriteAttachment(RaftMessage message, ByteWriter buffer)
+    {
+        if (message is RaftMessage.AppendEntries { Entries.IsEmpty: false } append) buffer.WriteEntries(append.Entries);
+        else if (message is RaftMessage.Forward forward) buffer.WriteProposals(forward.Proposals);
+        else if (message is RaftMessage.InstallSnapshot chunk) buffer.WriteBytes(chunk.Data.Span);
+    }
+
+    private (Kind, IMessage) ToProto(RaftMessage message) => message switch
+    {
+        RaftMessage.AppendEntries request => (Kind.AppendEntries, ToProto(request)),
+        RaftMessage.AppendEntriesReply reply => (Kind.AppendEntriesReply, ToProto(reply)),
+        RaftMessage.Forward => (Kind.Forward, new Proto.Forward { Term = message.Term.Value }),
+        RaftMessage.InstallSnapshot chunk => (Kind.InstallSnapshot, ControlMessageWriter.ToProto(chunk)),
+        _ => (ControlMessageWriter.GetKind(message), ControlMessageWriter.ToProto(message)),
+    };
+
+    private Proto.AppendEntries ToProto(RaftMessage.AppendEntries message)
     {
         append.Term         = message.Term.Value;
         append.Round        = message.Round.Value;
         append.PrevLogTerm  = message.PrevLog.Term.Value;
         append.PrevLogIndex = message.PrevLog.Index.Value;
         append.LeaderCommit = message.LeaderCommit.Value;
-        append.Entries      = columns;
-        attachmentLength    = PayloadWriter.WritePayloads(columns, message.Entries);
-        append.Shortage = (uint)message.Shortage;
+        append.Shortage     = (uint)message.Shortage;
         append.UnavailableVoters.Clear();
         append.VoterProblems.Clear();
         for (var i = 0; i < message.UnavailableVoters.Count; i++)
@@ -100,12 +88,6 @@ internal sealed class MessageWriter(int maximum)
         }
 
         return append;
-    }
-
-    private Proto.Forward ToProto(RaftMessage.Forward message, out long attachmentLength)
-    {
-        attachmentLength = PayloadWriter.WritePayloads(columns, message.Proposals);
-        return new Proto.Forward { Term = message.Term.Value, Proposals = columns };
     }
 
     private Proto.AppendEntriesReply ToProto(RaftMessage.AppendEntriesReply message)

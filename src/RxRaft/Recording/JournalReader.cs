@@ -9,10 +9,9 @@ namespace RxRaft.Recording;
 /// <summary>Reads a journal file. Safe for damaged files: reading always ends, and reports the offset of the damage.</summary>
 /// <param name="path">The path of the file, for messages.</param>
 /// <param name="bytes">The whole file.</param>
-/// <param name="maxItems">The most entries or requests in one record.</param>
-internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes, int maxItems = StepReader.MaxItemsPerRecord)
+internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes)
 {
-    private readonly StepReader stepReader = new(maxItems);
+    private readonly StepReader stepReader = new();
     private long offset;
     private bool hasCheckpoint;
     private bool hasEnded;
@@ -61,9 +60,8 @@ internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes, int
 
     /// <summary>Decodes the entries of a state in this file. Their commands consist of zeros.</summary>
     /// <exception cref="InvalidFrameException">The entries contradict themselves.</exception>
-    public LogEntries DecodeEntries(Journals.SavedState state) => stepReader.ReadEntries(
-        state.Entries ?? new(), new(state.KeptThrough),
-        new byte[Math.Min(state.CommandBytes, (ulong)bytes.Length)]);       // each command has arrived in a record of this file
+    public LogEntries DecodeEntries(Journals.SavedState state) =>
+        StateSaver.ReadEntries(state, maxCommandBytes: bytes.Length);       // each command has arrived in a record of this file
 
     private StorageCorruptionException CreateException(string problem) => new(path, offset, problem);
 
@@ -136,9 +134,9 @@ internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes, int
                 $"it has format {checkpoint.Format}, written by RxRaft {checkpoint.LibraryVersion}; "
                 + $"this program reads format {JournalRecordFormat.Version}");
 
-        var state   = TreeCodec.Read<NodeState>(checkpoint.State ?? new());
-        var entries = stepReader.ReadEntries(checkpoint.Entries ?? new(), state.Log.Base.Index, attachment);
-        return new(offset, checkpoint, state with { Log = LogCodec.WithEntries(state.Log, entries) });
+        var state   = JournalJson.Read<NodeState>(checkpoint.State.Span);
+        var entries = new ByteReader(attachment).ReadEntries(after: state.Log.Base.Index);
+        return new(offset, checkpoint, state with { Log = JournalJson.WithEntries(state.Log, entries) });
     }
 
     private DecodedJournalRecord.Step DecodeStep(Journals.Step step, ReadOnlyMemory<byte> attachment) =>

@@ -14,7 +14,7 @@ internal static class JournalRecordFormat
     /// A journal has the names of the properties and cases of <see cref="NodeState"/>, and is replayed with today's algorithm. So a release
     /// that changes one of these names, their order or a step needs a new version.
     /// </remarks>
-    public const uint Version = 2;
+    public const uint Version = 3;
 
     /// <summary>The length of a record before its body, in bytes.</summary>
     public const int HeaderLength = 12;
@@ -42,32 +42,30 @@ internal static class JournalRecordFormat
 
     /// <summary>Begins a record. The caller may append an attachment, and then calls <see cref="EndRecord"/>.</summary>
     /// <returns>The offset of the record in the buffer.</returns>
-    public static int BeginRecord(JournalRecordType type, IMessage message, SendBuffer buffer)
+    public static int BeginRecord(JournalRecordType type, IMessage message, ByteWriter buffer)
     {
-        var start = buffer.Count;
-        buffer.GetSpan(HeaderLength + MessageOffset);
-        buffer.Advance(HeaderLength + MessageOffset);
+        var start = buffer.Length;
+        buffer.Reserve(HeaderLength + MessageOffset);
         message.WriteTo(buffer);
-        var body = start + HeaderLength;
-        buffer[body..(body + 1)][0] = (byte)type;
-        BinaryPrimitives.WriteUInt32LittleEndian(
-            buffer[(body + 1)..(body + MessageOffset)], (uint)(buffer.Count - body - MessageOffset));
+        var body = buffer.Written[(start + HeaderLength)..];
+        body[0] = (byte)type;
+        BinaryPrimitives.WriteUInt32LittleEndian(body[1..], (uint)(body.Length - MessageOffset));
         return start;
     }
 
     /// <summary>Ends a record: writes the length and the checksums into its header.</summary>
     /// <param name="start">The result of <see cref="BeginRecord"/>.</param>
     /// <param name="buffer">The buffer, which ends with the record.</param>
-    public static void EndRecord(int start, SendBuffer buffer)
+    public static void EndRecord(int start, ByteWriter buffer)
     {
-        var body   = buffer[(start + HeaderLength)..buffer.Count];
-        var header = buffer[start..(start + HeaderLength)];
+        var body   = buffer.Written[(start + HeaderLength)..];
+        var header = buffer.Written.Slice(start, HeaderLength);
         BinaryPrimitives.WriteUInt32LittleEndian(header, (uint)body.Length);
         BinaryPrimitives.WriteUInt32LittleEndian(header[4..], Checksum.Compute(body));
         BinaryPrimitives.WriteUInt32LittleEndian(header[8..], Checksum.Compute(header[..8]));
     }
 
     /// <summary>Writes a record without an attachment.</summary>
-    public static void WriteRecord(JournalRecordType type, IMessage message, SendBuffer buffer) =>
+    public static void WriteRecord(JournalRecordType type, IMessage message, ByteWriter buffer) =>
         EndRecord(BeginRecord(type, message, buffer), buffer);
 }

@@ -18,17 +18,14 @@ internal static class JournalStateEncoding
     /// <param name="checkpoint">The message. This method sets the fields that depend on the state or are constant.</param>
     /// <param name="state">The state.</param>
     /// <param name="buffer">The buffer to which the record is appended.</param>
-    public static void WriteCheckpoint(Journals.Checkpoint checkpoint, NodeState state, SendBuffer buffer)
+    public static void WriteCheckpoint(Journals.Checkpoint checkpoint, NodeState state, ByteWriter buffer)
     {
-        var (entries, columns) = (state.Log.EntriesAfter(state.Log.Base.Index), new Proto.Payloads());
-        PayloadWriter.WritePayloads(columns, entries);
         checkpoint.Format         = JournalRecordFormat.Version;
         checkpoint.LibraryVersion = LibraryVersion;
         checkpoint.NodeId         = state.Self.Value;
-        checkpoint.State          = TreeCodec.Write(state);
-        checkpoint.Entries        = columns;
+        checkpoint.State          = UnsafeByteOperations.UnsafeWrap(JournalJson.Write(state));
         var start = JournalRecordFormat.BeginRecord(JournalRecordType.Checkpoint, checkpoint, buffer);
-        PayloadWriter.AppendCommandBytes(entries, buffer);
+        buffer.WriteEntries(state.Log.EntriesAfter(state.Log.Base.Index));
         JournalRecordFormat.EndRecord(start, buffer);
     }
 
@@ -37,13 +34,11 @@ internal static class JournalStateEncoding
     /// <param name="entriesAfter">The digest covers the log entries after this index.</param>
     public static ulong ComputeDigest(NodeState state, LogIndex entriesAfter)
     {
-        var (entries, columns, buffer) = (state.Log.EntriesAfter(entriesAfter), new Proto.Payloads(), new SendBuffer());
-        PayloadWriter.WritePayloads(columns, entries);
-        TreeCodec.Write(state).WriteTo(buffer);
-        columns.WriteTo(buffer);
-        PayloadWriter.AppendCommandBytes(entries, buffer);
+        var buffer = new ByteWriter();
+        buffer.WriteBytes(JournalJson.Write(state));
+        buffer.WriteEntries(state.Log.EntriesAfter(entriesAfter));
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(buffer.WrittenMemory.Span, hash);
+        SHA256.HashData(buffer.Written, hash);
         return BinaryPrimitives.ReadUInt64LittleEndian(hash);
     }
 

@@ -12,7 +12,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     private const int MaxFlushBytes = 256 << 10;
     private const int MaxDigestEntries = 1_024;             // covered log entries; a digest at the end of a file covers all
 
-    private readonly SendBuffer buffer = new();
+    private readonly ByteWriter buffer = new();
     private readonly ObsoleteFiles obsoleteFiles = new(files, reportProblem);
     private readonly StepWriter stepWriter = new();
     private readonly long maxFileBytes = options.MaxBytes / 4;      // without the checkpoint
@@ -46,7 +46,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
         try
         {
             if (next is { } item) ProcessItem(item);
-            if (!hasFailed && (next is null || buffer.Count >= flushBytes)) Flush();
+            if (!hasFailed && (next is null || buffer.Length >= flushBytes)) Flush();
         }
         catch (Exception exception)
         {
@@ -85,12 +85,12 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
         stepNumber++;
         bufferedSteps++;
         var time  = startTime + input.At.SinceStart.Ticks;
-        var saved = stateAfter is null ? null : stateSaver.SaveIfDue(stateAfter, fileLength + buffer.Count, time);
+        var saved = stateAfter is null ? null : stateSaver.SaveIfDue(stateAfter, fileLength + buffer.Length, time);
         stepWriter.Write(input, stateAfter is null ? null : JournalStateEncoding.ComputeChecksum(stateAfter), buffer, saved);
         if (stateAfter is null) return;                     // the node has halted in the state before this step
 
         state = stateAfter;
-        var isFileFull  = fileLength + buffer.Count - checkpointLength >= maxFileBytes;
+        var isFileFull  = fileLength + buffer.Length - checkpointLength >= maxFileBytes;
         var isDigestDue = stateAfter.Now - lastDigestTime >= options.DigestInterval;
         if (!isFileFull && !isDigestDue) return;
 
@@ -121,8 +121,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     {
         CloseFile();
         buffer.Clear();
-        JournalRecordFormat.Magic.CopyTo(buffer.GetSpan(JournalRecordFormat.Magic.Length));
-        buffer.Advance(JournalRecordFormat.Magic.Length);
+        buffer.WriteBytes(JournalRecordFormat.Magic);
         var checkpoint = new Proto.Journals.Checkpoint
         {
             IsRunStart = isRunStart,
@@ -133,14 +132,14 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
         checkpoint.StartTime = startTime;
         stateSaver = new(initialState.Log);
         JournalStateEncoding.WriteCheckpoint(checkpoint, initialState, buffer);
-        if (buffer.Count > options.MaxBytes / 2)
+        if (buffer.Length > options.MaxBytes / 2)
         {
             StopWriting(TextFormat.Invariant(
-                $"the node's state takes {buffer.Count} bytes, more than half of MaxBytes, which is {options.MaxBytes}"));
+                $"the node's state takes {buffer.Length} bytes, more than half of MaxBytes, which is {options.MaxBytes}"));
             return;
         }
 
-        (state, lastDigestTime, checkpointLength, fileLength) = (initialState, initialState.Now, buffer.Count, 0);
+        (state, lastDigestTime, checkpointLength, fileLength) = (initialState, initialState.Now, buffer.Length, 0);
         obsoleteFiles.Retry();
         DeleteOldestFiles();                                // also finds the number of the last file
         fileName = JournalRecordFormat.GetFileName(++fileNumber);
@@ -162,7 +161,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
 
     private void Flush()
     {
-        if (buffer.Count == 0 || file is null) return;
+        if (buffer.Length == 0 || file is null) return;
         if (!DeleteOldestFiles() && state is { } current)
         {
             reportProblem("steps were not recorded: together they have more than MaxBytes");
@@ -170,8 +169,8 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
             return;
         }
 
-        file.Write(buffer.WrittenMemory.Span, fileLength);
-        fileLength += buffer.Count;
+        file.Write(buffer.Written, fileLength);
+        fileLength += buffer.Length;
         bufferedSteps = 0;
         buffer.Clear();
     }
@@ -181,10 +180,10 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     private bool DeleteOldestFiles()
     {
         var deletable = previousFiles ??= FindExistingFiles();
-        while (deletable.Sum(previous => previous.Length) + fileLength + buffer.Count > options.MaxBytes
+        while (deletable.Sum(previous => previous.Length) + fileLength + buffer.Length > options.MaxBytes
             && deletable.TryDequeue(out var oldest))
             obsoleteFiles.Delete(oldest.Name);
-        return fileLength + buffer.Count <= options.MaxBytes;
+        return fileLength + buffer.Length <= options.MaxBytes;
     }
 
     private void CloseFile()

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Numerics;
 using Google.Protobuf;
 using Journals = RxRaft.Proto.Journals;
@@ -45,14 +46,36 @@ internal sealed class StateSaver(RaftLog checkpointLog)
         var keptThrough = log.Base.Index < previousLog.Base.Index
             ? log.Base.Index
             : LogIndex.Max(log.FindLastCommonIndex(previousLog), log.Base.Index);
-        var saved = new Journals.SavedState
-        {
-            State = TreeCodec.Write(state).ToByteString(),
-            KeptThrough = keptThrough.Value,
-            Entries = new(),
-        };
-        saved.CommandBytes = (ulong)PayloadWriter.WritePayloads(saved.Entries, log.EntriesAfter(keptThrough));
+        var entries = new ByteWriter();
+        entries.WriteEntries(MapCommands(log.EntriesAfter(keptThrough), command => BitConverter.GetBytes(command.Length)));
         (previousLog, steps) = (log, 0);
-        return saved;
+        return new()
+        {
+            State = UnsafeByteOperations.UnsafeWrap(JournalJson.Write(state)),
+            KeptThrough = keptThrough.Value,
+            Entries = UnsafeByteOperations.UnsafeWrap(entries.WrittenMemory),
+        };
     }
+
+    /// <summary>Decodes the entries of a saved state. Their commands consist of zeros.</summary>
+    /// <param name="maxCommandBytes">Limits the memory that a damaged state can take.</param>
+    /// <exception cref="InvalidFrameException">The entries are invalid.</exception>
+    public static LogEntries ReadEntries(Journals.SavedState state, int maxCommandBytes)
+    {
+        var zeros = System.Array.Empty<byte>();
+        return MapCommands(new ByteReader(state.Entries.Memory).ReadEntries(after: new(state.KeptThrough)), encoded =>
+        {
+            var length = encoded.Length == sizeof(int) ? BitConverter.ToInt32(encoded.Span) : -1;
+            if (length < 0 || length > maxCommandBytes) throw new InvalidFrameException("a saved command has an invalid length");
+
+            if (length > zeros.Length) zeros = new byte[Math.Clamp(2L * zeros.Length, length, maxCommandBytes)];
+            return zeros.AsMemory(0, length);
+        });
+    }
+
+    private static LogEntries MapCommands(LogEntries entries, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> map) =>
+    [
+        .. entries.Select(entry =>
+            entry.Payload is Payload.Command command ? entry with { Payload = command with { Bytes = map(command.Bytes) } } : entry),
+    ];
 }

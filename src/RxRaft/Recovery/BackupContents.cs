@@ -46,7 +46,7 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
     /// <summary>Encodes the blocks one at a time, so that the log is never in memory twice. The last block is empty.</summary>
     public IEnumerable<byte[]> EncodeBlocks()
     {
-        var buffer = new StorageByteWriter();
+        var buffer = new ByteWriter();
         buffer.WriteVarint((ulong)Cluster.Name.Length);
         buffer.WriteBytes(Encoding.ASCII.GetBytes(Cluster.Name));
         buffer.WriteVarint(Node.Value);

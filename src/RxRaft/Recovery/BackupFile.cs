@@ -34,7 +34,7 @@ internal static class BackupFile
 
     internal static byte[] CreateHeader(long fileLength, uint version = Version)
     {
-        var header = new StorageByteWriter();
+        var header = new ByteWriter();
         header.WriteBytes(Magic);
         header.WriteUInt32(version);
         header.WriteUInt64((ulong)fileLength);

@@ -48,7 +48,7 @@ internal sealed class BackupRestorer(IFileSystem files, ClusterName cluster, Nod
 
     private void WriteMarker()
     {
-        var identity = new StorageByteWriter();
+        var identity = new ByteWriter();
         StorageIdentity.Write(identity, cluster, self);
         if (files.GetFileNames().Contains(StorageFileNames.Restoring)) files.Delete(StorageFileNames.Restoring);
 

@@ -19,7 +19,7 @@ internal sealed class MessageLane<T>(Connection connection, Proto.Kind kind, Fun
 
     private readonly ConcurrentQueue<T> items = new();
 
-    private SendBuffer Buffer => field ??= new();
+    private ByteWriter Buffer => field ??= new();
 
     public void Add(T item)
     {
@@ -37,7 +37,7 @@ internal sealed class MessageLane<T>(Connection connection, Proto.Kind kind, Fun
     protected override ReadOnlyMemory<byte> TakeBatch()
     {
         var end = Connection.Loop.Time + MaxBatchTime;
-        while (Buffer.Count < BatchBytes && Connection.Loop.Time <= end && items.TryDequeue(out var item))
+        while (Buffer.Length < BatchBytes && Connection.Loop.Time <= end && items.TryDequeue(out var item))
             if (createMessage(item) is { } message) MessageWriter.WritePlainMessage(kind, message, Buffer);
 
         if (!items.IsEmpty) FlushSoon();

@@ -23,7 +23,7 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
     private readonly UnsentValues unsentValues = new();
     private int feedCount;
 
-    private SendBuffer FeedBuffer => field ??= new();
+    private ByteWriter FeedBuffer => field ??= new();
 
     private Action<ulong> RemoveLater => field ??= id => loop.Schedule(() => Remove(id));
 

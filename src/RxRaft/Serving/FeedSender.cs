@@ -17,7 +17,7 @@ internal interface IFeedSender : IDisposable
 /// <param name="States">Shared by all subscriptions of the connection.</param>
 /// <param name="Buffer">Shared too. A turn may use it, also for its reply: that is serialized before the next turn.</param>
 /// <param name="Loop">Has the clock.</param>
-internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder States, SendBuffer Buffer, IEventLoop Loop)
+internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder States, ByteWriter Buffer, IEventLoop Loop)
 {
     public required Share Share { get; init; }
 }
@@ -142,7 +142,7 @@ internal sealed class FeedSender<TState> : IFeedSender
             if (reader.PeekCommand() is var (appliedAt, applied))
             {
                 var record = source.Encoder.Encode(appliedAt, applied);
-                if (records.Count > 0 && records.Count + record.Length > MaxMessageBytes) break;
+                if (records.Length > 0 && records.Length + record.Length > MaxMessageBytes) break;
                 record.Write(records);
             }
 
@@ -151,7 +151,7 @@ internal sealed class FeedSender<TState> : IFeedSender
         }
 
         var position = reader.Position;
-        if (records.Count > 0 || isOverdue) return Send(new() { Position = position.ToWire(), Changes = new() }, records.WrittenMemory);
+        if (records.Length > 0 || isOverdue) return Send(new() { Position = position.ToWire(), Changes = new() }, records.WrittenMemory);
 
         QueueTurn();        // the next mark tells the client how far it has come
         return null;

@@ -59,7 +59,7 @@ internal sealed class StorageInitializer(
     private void WriteIdentity()
     {
         const string UnfinishedIdentity = StorageFileNames.Identity + StorageFileNames.UnfinishedSuffix;
-        var identity = new StorageByteWriter();
+        var identity = new ByteWriter();
         StorageIdentity.Write(identity, cluster, self);
         using (var file = files.Create(UnfinishedIdentity))
         {

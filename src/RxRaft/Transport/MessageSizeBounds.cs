@@ -1,13 +1,13 @@
 namespace RxRaft.Transport;
 
 /// <summary>Upper bounds for the size of the messages that a node's <see cref="Limits"/> allow, in the format of raft.proto.</summary>
-/// <remarks>Real messages are much smaller, because most of their values repeat and are omitted.</remarks>
+/// <remarks>Real messages are much smaller, because most numbers are small, or follow from the entry before.</remarks>
 internal static class MessageSizeBounds
 {
     /// <summary>
     /// Maximum size of a frame in bytes, without its entries and without the bytes of a command or snapshot chunk. The frame
-    /// header, all fields and the headers of all columns take less than 200 bytes, one entry without its command less than
-    /// 50, the sender less than 120, and the configuration of a snapshot at most 60, plus 42 per member and 10 per removed node.
+    /// header and all fields take less than 200 bytes, one entry without its command less than
+    /// 110, the sender less than 120, and the configuration of a snapshot at most 60, plus 42 per member and 10 per removed node.
     /// That is enough for 20 members and 70 removed nodes with the largest ids, and for many more with small ones.
     /// Addresses add their length: with 60 characters each, it is enough for 13 members, or 6 that have all moved.
     /// Each state machine adds twice the length of its name, and 12.
@@ -16,11 +16,10 @@ internal static class MessageSizeBounds
 
     /// <summary>Maximum size of an AppendEntries message for entries with this total <see cref="LogEntry.Size"/>.</summary>
     /// <remarks>
-    /// <see cref="LogEntry.Size"/> counts 32 bytes per entry, plus its payload. The columns take at most 45 bytes per entry,
-    /// plus the command: 1, 1 and 10 for the kind, length and term of a run, 10 for the session, 8 for the sequence, 10 for
-    /// the first unanswered request and 5 for the length of the command. A configuration takes at most 30 bytes plus 20 per
-    /// member, which may be in two sets, and counts as 32 plus 16 per member. The two clocks of a command take at most 16 bytes and count
-    /// as 10; together with a key, at most 70, and counts as 48.
+    /// <see cref="LogEntry.Size"/> counts 32 bytes per entry, plus its payload. A command of less than 128 bytes is encoded with at most 42
+    /// more: 1 each for its kind and its length, and 10 each for the term, the session, the sequence and the first unanswered request.
+    /// A configuration takes at most 30 bytes plus 20 per member, which may be in two sets, and counts as 32 plus 16 per member. The two
+    /// clocks of a command take at most 16 bytes and count as 10; together with a key, at most 61, and count as 48.
     /// </remarks>
     public static long ForAppend(long bytes) => FixedOverhead + bytes + bytes / 2;
 

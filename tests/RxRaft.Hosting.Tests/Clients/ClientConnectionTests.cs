@@ -374,7 +374,7 @@ public sealed class ClientConnectionTests : IDisposable
     /// <summary>Writes requests like a client that ignores the credits.</summary>
     private void Flood(int count, Request request)
     {
-        var frames = new SendBuffer();
+        var frames = new ByteWriter();
         for (var i = 0; i < count; i++)
         {
             request.Id = client.CreateId();

@@ -19,11 +19,23 @@ public sealed class MessageReaderTests
     [Fact]
     public void Small_commands_share_arrays_of_32_KiB_and_large_ones_have_their_own()
     {
-        var append = CreateAppend(20_000, 10_000, 2_768, 1, 100_000, 0, 5);
+        var append = CreateAppend(7, 20_000, 10_000, 2_768, 1, 100_000, 2, 5);
 
         var decoded = (RaftMessage.AppendEntries)TestFrames.Decode(TestFrames.Encode(append)).Single()!;
 
-        Assert.Equal([32_768, 32_768, 32_768, 1, 100_000, 100_000, 5], decoded.Entries.Map(GetArrayLength).ToArray());
+        Assert.Equal([7, 32_768, 32_768, 32_768, 1, 100_000, 7, 7], decoded.Entries.Map(GetArrayLength).ToArray());
+    }
+
+    [Fact]
+    public void Decoded_commands_do_not_refer_to_the_received_bytes()
+    {
+        var append = CreateAppend(3, 3, 100_000);
+        var frame = TestFrames.Encode(append);
+
+        var decoded = TestFrames.Decode(frame).Single();
+        frame.AsSpan().Fill(0xff);
+
+        Assert.Equal(append, decoded);
     }
 
     [Fact]
@@ -32,15 +44,14 @@ public sealed class MessageReaderTests
             TestFrames.Decode([.. TestFrames.Encode(999, new TimeoutNow { Term = 1 }, 1, 2, 3), .. TestFrames.Encode(Vote)]));
 
     [Fact]
-    public void Message_with_an_unknown_payload_or_result_is_skipped()
+    public void Message_with_an_unknown_result_is_skipped()
     {
-        var unknownPayload = EncodeAppend(columns => columns.RunKind[0] = 99);
-        var unknownResult  = TestFrames.Encode(Kind.AppendEntriesReply, new AppendEntriesReply
+        var unknownResult = TestFrames.Encode(Kind.AppendEntriesReply, new AppendEntriesReply
         {
             Result = (AppendEntriesReply.Types.Result)77,
         });
 
-        Assert.Equal([null, null, Vote], TestFrames.Decode([.. unknownPayload, .. unknownResult, .. TestFrames.Encode(Vote)]));
+        Assert.Equal([null, Vote], TestFrames.Decode([.. unknownResult, .. TestFrames.Encode(Vote)]));
     }
 
     [Fact]
@@ -68,29 +79,30 @@ public sealed class MessageReaderTests
     }
 
     [Theory]
-    [InlineData("missing run length", "run_kind has 2 values, run_length 1 and run_term 1: run_length must have 2 and run_term 2")]
-    [InlineData("missing run term", "run_kind has 1 values, run_length 1 and run_term 0: run_length must have 1 and run_term 1")]
-    [InlineData("empty run", "Run 0 of 1 has 0 payloads: it must have at least 1")]
-    [InlineData("too many payloads", "There are at least 4294967295 payloads: the maximum is 131072")]
-    [InlineData("too many sessions", "Column session has 2 values, but the payloads use only 1")]
-    [InlineData("command too long", "The commands need 1000000 bytes, but the attachment has only 3 left")]
-    [InlineData("command too short", "The attachment has 1 bytes after the last command")]
-    [InlineData("missing session limit", "max_sessions is 0: it must be 1 to 2147483647")]
-    [InlineData("missing configuration", "Column configurations has only 0 values, but the payloads need more")]
-    [InlineData("too many configurations", "Column configurations has 1 values, but the payloads use only 0")]
-    [InlineData("index too large",
-        "1 entries after index 18446744073709551615 exceed the last possible index, 18446744073709551615")]
-    public void Append_with_inconsistent_columns_is_rejected(string error, string expected) =>
-        Assert.Equal(expected, Assert.Throws<InvalidFrameException>(() => TestFrames.Decode(EncodeInvalidAppend(error))).Message);
+    [InlineData("01 63 01", "an entry of kind 99, not 0 to 11")]
+    [InlineData("7f 0001", "127 items of at least 2 bytes, but only 2 bytes are left")]
+    [InlineData("01 0001 00", "1 bytes follow the last entry")]
+    [InlineData("01 01 110101 09 616263 01", "9 items of at least 1 bytes, but only 4 bytes are left")]
+    [InlineData("01 01 110101 03 616263", "a number is incomplete")]
+    [InlineData("01 02 0001 00 01 01", "a limit of 0 sessions, not 1 to 2147483647")]
+    [InlineData("01 0a 0161", "a NextCommand that follows no command")]
+    [InlineData("02 0001 0a 0161", "a NextCommand that follows no command")]
+    public void Append_with_invalid_entries_is_rejected(string entries, string expected) =>
+        AssertRejected(expected, Kind.AppendEntries, new AppendEntries(), FromHex(entries));
+
+    [Fact]
+    public void Append_beyond_the_last_index_is_rejected() => AssertRejected(
+        "1 entries after #18446744073709551615", Kind.AppendEntries, new AppendEntries { PrevLogIndex = ulong.MaxValue }, 1, 0, 1);
+
+    [Fact]
+    public void Append_with_more_entries_than_a_frame_may_have_is_rejected() => AssertRejected(
+        "131073 entries; the maximum is 131072", Kind.AppendEntries, new AppendEntries(), [0x81, 0x80, 0x08, .. new byte[2 * 131_073]]);
 
     [Fact]
     public void Message_with_invalid_values_is_rejected_with_these_values()
     {
-        AssertRejected("Forward has 0 proposals: it must have at least 1", Kind.Forward, new Forward { Term = 1 });
-        AssertRejected("A proposal has payload kind 0: it must be a command, open a session or claim a stream", Kind.Forward,
-            new Forward { Proposals = new() { RunKind = { 0 }, RunLength = { 1 } } });
-        AssertRejected("run_kind has 1 values, run_length 1 and run_term 1: run_length must have 1 and run_term 0", Kind.Forward,
-            new Forward { Proposals = new() { RunKind = { 1 }, RunLength = { 1 }, RunTerm = { 1 } } });
+        AssertRejected("Forward has 0 proposals: it must have at least 1", Kind.Forward, new Forward { Term = 1 }, 0);
+        AssertRejected("a Noop, which no client can propose", Kind.Forward, new Forward { Term = 1 }, 1, 0, 0);
         AssertRejected("A lease report has all 1 and with_reads 2: 0 <= with_reads <= all <= one day must hold", Kind.TimeoutNow,
             new TimeoutNow { Leases = new() { All = 1, WithReads = 2 } });
         AssertRejected("TimeoutNow has an attachment of 3 bytes: it must have none", Kind.TimeoutNow, new TimeoutNow(), 1, 2, 3);
@@ -127,38 +139,17 @@ public sealed class MessageReaderTests
         Assert.Equal($"The frame has 8589934602 bytes: the maximum is {TestFrames.MaxFrameBytes}", failure.Message);
     }
 
-    private static void AssertRejected(string expected, Kind kind, Google.Protobuf.IMessage message, params byte[] attachment) =>
-        Assert.Equal(expected,
-            Assert.Throws<InvalidFrameException>(() => TestFrames.Decode(TestFrames.Encode(kind, message, attachment))).Message);
-
-    private static byte[] EncodeInvalidAppend(string error) => error switch
+    private static void AssertRejected(string expected, Kind kind, Google.Protobuf.IMessage message, params byte[] attachment)
     {
-        "missing run length" => EncodeAppend(columns => columns.RunKind.Add(1)),
-        "missing run term" => EncodeAppend(columns => columns.RunTerm.Clear()),
-        "empty run" => EncodeAppend(columns => columns.RunLength[0] = 0),
-        "too many payloads" => EncodeAppend(columns => columns.RunLength[0] = uint.MaxValue),
-        "too many sessions" => EncodeAppend(columns => columns.Session.Add([1, 2])),
-        "command too long" => EncodeAppend(columns => columns.CommandLength[0] = 1_000_000),
-        "command too short" => EncodeAppend(columns => columns.CommandLength[0] = 2),
-        "missing session limit" => EncodeAppend(columns => columns.RunKind[0] = 2),
-        "missing configuration" => EncodeAppend(columns => columns.RunKind[0] = 3),
-        "too many configurations" => EncodeAppend(columns => columns.Configurations.Add(new Configuration())),
-        "index too large" => EncodeAppend(_ => { }, previousIndex: ulong.MaxValue),
-        _ => throw new ArgumentOutOfRangeException(nameof(error), error, "unknown error"),
-    };
-
-    /// <summary>Encodes an append with one command of three bytes, after a test has changed its columns.</summary>
-    private static byte[] EncodeAppend(Action<Payloads> change, ulong previousIndex = 0)
-    {
-        var columns = new Payloads { RunKind = { 1 }, RunLength = { 1 }, RunTerm = { 1 }, CommandLength = { 3 } };
-        change(columns);
-        return TestFrames.Encode(
-            Kind.AppendEntries, new AppendEntries { Term = 1, PrevLogIndex = previousIndex, Entries = columns }, 1, 2, 3);
+        var failure = Assert.Throws<InvalidFrameException>(() => TestFrames.Decode(TestFrames.Encode(kind, message, attachment)));
+        Assert.EndsWith(expected, failure.Message, StringComparison.Ordinal);
     }
+
+    private static byte[] FromHex(string digits) => Convert.FromHexString(digits.Replace(" ", "", StringComparison.Ordinal));
 
     private static RaftMessage.AppendEntries CreateAppend(params int[] commandLengths) => new(
         new(1), new(1), LogPosition.Zero, toSeq(commandLengths.Select((length, i) => new LogEntry(
-            new(new(1), new((ulong)i + 1)), new Payload.Command(new(new(17), (ulong)i), (ulong)i, new byte[length])))).Strict(),
+            new(new(1), new((ulong)i + 1)), new Payload.Command(new(new(17), (ulong)i), 0, new byte[length])))).Strict(),
         LogIndex.Zero);
 
     private static int GetArrayLength(LogEntry entry) =>

@@ -10,27 +10,23 @@ public sealed class MessageWriterTests
 
     [Fact]
     public void Heartbeat_has_these_bytes() => AssertEncoding(
-        "0c000000 00000000 1400 0000"               // 12 bytes of AppendEntries, no attachment
-        + "0805 1009 1804 2064 2863 3200",          // term 5, round 9, previous entry T4#100, commit index 99, no entries
+        "0a000000 00000000 1400 0000"               // 10 bytes of AppendEntries, no attachment
+        + "0805 1009 1804 2064 2863",               // term 5, round 9, previous entry T4#100, commit index 99, no entries
         new AppendEntries(new(5), new(9), new(new(4), new(100)), [], new(99)));
 
     [Fact]
     public void Append_with_entries_has_these_bytes() => AssertEncoding(
-        "3a000000 05000000 1400 0000"
-        + "0805 1009 1804 2064 2863 322e"
-        + "0a03 000103"                             // run_kind: no-op, command, configuration
-        + "1203 010201"                             // run_length: 1, 2, 1
-        + "1a03 050505"                             // run_term: 5 for all runs
-        + "2202 2200"                               // session: 17, then the same
-        + "2a08 0300000000000000"                   // sequence: 3, then 3 more; the last difference repeats
-        + "3202 0402"                               // first unanswered request: 2, then 3
-        + "3a02 0302"                               // command lengths: 3 and 2 bytes
-        + "4a07 0a02 0102 1a01 04"                  // a configuration: voters S1 S2, learner S4
-        + "6162 6364 65",                           // attachment: the commands
+        "0a000000 1a000000 1400 0000"
+        + "0805 1009 1804 2064 2863"
+        + "04"                                      // attachment: four entries
+        + "00 05"                                   // a no-op of term 5
+        + "01 11 03 02 03616263 05"                 // a command: session 17, sequence 3, first unanswered 2, three bytes, term 5
+        + "0a 026465"                               // the next command of that session
+        + "03 07 0a020102 1a0104 05",               // a configuration: voters S1 S2, learner S4; term 5
         new AppendEntries(new(5), new(9), new(new(4), new(100)), Seq(
             new LogEntry(new(new(5), new(101)), Payload.Noop.Instance),
             new LogEntry(new(new(5), new(102)), new Payload.Command(new(Session, 3), 2, "abc"u8.ToArray())),
-            new LogEntry(new(new(5), new(103)), new Payload.Command(new(Session, 6), 3, "de"u8.ToArray())),
+            new LogEntry(new(new(5), new(103)), new Payload.Command(new(Session, 4), 2, "de"u8.ToArray())),
             new LogEntry(new(new(5), new(104)), new Payload.Configure(
                 new ClusterConfiguration.Simple(NodeSet.Of(new NodeId(1), new NodeId(2)), NodeSet.Of(new NodeId(4)))))), new(99)));
 
@@ -44,16 +40,16 @@ public sealed class MessageWriterTests
     }
 
     [Fact]
-    public void Ten_thousand_commands_of_one_client_need_at_most_60_additional_bytes()
+    public void Consecutive_commands_of_one_client_need_2_additional_bytes_each()
     {
         var append = new AppendEntries(new(5), new(1), new(new(5), new(100)), CreateEntries(10_000, 64), new(100));
-        Assert.InRange(TestFrames.Encode(append).Length - 10_000 * 64, 1, 60);
+        Assert.InRange(TestFrames.Encode(append).Length - 10_000 * (64 + 2), 1, 60);
     }
 
     [Fact]
     public void Message_that_exceeds_a_frame_leaves_the_buffer_unchanged()
     {
-        var (buffer, writer) = (new SendBuffer(), new MessageWriter(maximum: 1_000));
+        var (buffer, writer) = (new ByteWriter(), new MessageWriter(maximum: 1_000));
         Assert.True(writer.TryWrite(new TimeoutNow(new(1), new(2)), buffer));
         var before = buffer.WrittenMemory.ToArray();
 
@@ -71,6 +67,6 @@ public sealed class MessageWriterTests
     private static AppendEntries CreateAppend(Seq<LogEntry> entries) => new(new(1), new(1), LogPosition.Zero, entries, LogIndex.Zero);
 
     private static Seq<LogEntry> CreateEntries(int count, int commandBytes) => toSeq(Enumerable.Range(1, count).Select(n =>
-        new LogEntry(new(new(5), new((ulong)n + 100)), new Payload.Command(new(Session, (ulong)n), (ulong)n, new byte[commandBytes]))))
+        new LogEntry(new(new(5), new((ulong)n + 100)), new Payload.Command(new(Session, (ulong)n), 1, new byte[commandBytes]))))
         .Strict();
 }

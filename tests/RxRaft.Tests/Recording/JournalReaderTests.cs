@@ -17,9 +17,8 @@ public sealed class JournalReaderTests
     [Trait(Category.Name, Category.Slow)]
     public void Every_input_is_read_as_it_was_written() => GeneratedInputs.Any.Array[1, 5].Sample(inputs =>
     {
-        var buffer = new SendBuffer();
-        JournalRecordFormat.Magic.CopyTo(buffer.GetSpan(JournalRecordFormat.Magic.Length));
-        buffer.Advance(JournalRecordFormat.Magic.Length);
+        var buffer = new ByteWriter();
+        buffer.WriteBytes(JournalRecordFormat.Magic);
         JournalStateEncoding.WriteCheckpoint(new(), new SingleNode().State, buffer);
         var writer = new StepWriter();
         foreach (var input in inputs) writer.Write(input, stateChecksum: 7, buffer);
@@ -93,19 +92,18 @@ public sealed class JournalReaderTests
         var checkpoint = RecordBodies()[0];
         checkpoint[JournalRecordFormat.MessageOffset + 1]++;        // the format is the first field, after a tag of one byte
 
-        Assert.Matches(@"^it has format 3, written by RxRaft \d.*; this program reads format 2", GetProblem(Seal(checkpoint)));
+        Assert.Matches(@"^it has format 4, written by RxRaft \d.*; this program reads format 3", GetProblem(Seal(checkpoint)));
     }
 
-    [Fact]
-    public void Small_record_that_would_need_much_memory_is_rejected()
+    [Theory]
+    [InlineData((int)Format.Step.Types.Kind.Read)]
+    [InlineData((int)Format.Step.Types.Kind.Propose)]
+    public void Small_record_that_would_need_much_memory_is_rejected(int kind)
     {
-        var checkpoint   = Seal(RecordBodies()[0]);
-        var manyRequests = new Format.Step { Kind = Format.Step.Types.Kind.Read, RequestCount = uint.MaxValue };
-        var manyNoops    = new Proto.Payloads { RunKind = { 1 }, RunLength = { int.MaxValue } };
-        var manyPayloads = new Format.Step { Kind = Format.Step.Types.Kind.Propose, Proposals = manyNoops };
+        var checkpoint = Seal(RecordBodies()[0]);
+        byte[] step = [.. Encode(new Format.Step { Kind = (Format.Step.Types.Kind)kind }), 0xff, 0xff, 0xff, 0xff, 0x07];
 
-        Assert.Contains("4294967295 requests", GetProblem([.. checkpoint, .. Seal(Encode(manyRequests))]), StringComparison.Ordinal);
-        Assert.Contains("2147483647 payloads", GetProblem([.. checkpoint, .. Seal(Encode(manyPayloads))]), StringComparison.Ordinal);
+        Assert.Contains("2147483647 items", GetProblem([.. checkpoint, .. Seal(step)]), StringComparison.Ordinal);
     }
 
     [Fact]

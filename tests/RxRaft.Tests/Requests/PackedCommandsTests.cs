@@ -114,7 +114,7 @@ public sealed class PackedCommandsTests
 
         static byte[] Write(LogEntries entries)
         {
-            var buffer = new StorageByteWriter();
+            var buffer = new ByteWriter();
             buffer.WriteChange(new(new(1), None, None, default, default, entries, entries[^1].Position), None);
             return buffer.Written.ToArray();
         }
@@ -193,7 +193,7 @@ public sealed class PackedCommandsTests
 
     private static byte[] Encode(LogEntries entries)
     {
-        var buffer = new SendBuffer();
+        var buffer = new ByteWriter();
         new MessageWriter(int.MaxValue).TryWrite(new RaftMessage.AppendEntries(new(1), new(1), default, entries, default), buffer);
         return buffer.WrittenMemory.ToArray();
     }

@@ -62,9 +62,9 @@ public sealed class MessageSizeBoundsTests
 
     private static long GetEncodedSize(RaftMessage message)
     {
-        var buffer = new SendBuffer();
+        var buffer = new ByteWriter();
         Assert.True(new MessageWriter(1 << 30).TryWrite(message, buffer));
-        return buffer.Count;
+        return buffer.Length;
     }
 
     /// <summary>Creates a configuration of nodes with the largest ids. Each of them is an old and a new voter.</summary>

@@ -301,7 +301,7 @@ public abstract class SocketContract : IDisposable
     private sealed class QueueLane(Connection connection) : Lane(connection)
     {
         private readonly ConcurrentQueue<byte[]> waiting = new();
-        private readonly SendBuffer batch = new();
+        private readonly ByteWriter batch = new();
 
         public void Send(params byte[] content)
         {

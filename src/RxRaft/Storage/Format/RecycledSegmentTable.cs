@@ -22,7 +22,7 @@ internal static class RecycledSegmentTable
 
     /// <summary>Appends the table for the current content of a file to a buffer.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public static void WriteTable(IFile file, StorageByteWriter destination)
+    public static void WriteTable(IFile file, ByteWriter destination)
     {
         var table  = destination.Reserve((int)GetTableLength(file.Length));
         var buffer = new byte[ReadBufferBytes];

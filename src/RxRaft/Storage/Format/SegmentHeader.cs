@@ -45,7 +45,7 @@ internal sealed record SegmentHeader(
     /// <summary>Returns an unpredictable number.</summary>
     public static ulong NewSalt() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8));
 
-    public void Write(StorageByteWriter buffer)
+    public void Write(ByteWriter buffer)
     {
         var start = buffer.Length;
         buffer.WriteUInt64(Magic);

@@ -9,7 +9,7 @@ internal static class StorageIdentity
 
     private const ulong Magic = 0x6B73694474666152;     // "RaftDisk"
 
-    public static void Write(StorageByteWriter buffer, ClusterName cluster, NodeId self)
+    public static void Write(ByteWriter buffer, ClusterName cluster, NodeId self)
     {
         buffer.WriteUInt64(Magic);
         buffer.WriteUInt32(Version);

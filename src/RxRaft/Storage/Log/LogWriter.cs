@@ -6,13 +6,14 @@ namespace RxRaft.Storage;
 internal sealed class LogWriter
 {
     private const int MaxChangeBytes = 1 << 30;
+    private const int MaxRetainedBytes = 8 << 20;
     private const int PageSize = 4096;
     private const int MaxSmallWriteBytes = 8 * PageSize;
 
     private readonly SegmentAllocator segmentAllocator;
     private readonly int maxBatchBytes;
-    private readonly StorageByteWriter recordBuffer = new();
-    private readonly StorageByteWriter frameBuffer = new();
+    private readonly ByteWriter recordBuffer = new(MaxRetainedBytes);
+    private readonly ByteWriter frameBuffer = new(MaxRetainedBytes);
     private readonly Lock extentGate = new();
     private LogExtent durableExtent;
     private LogSegment activeSegment;

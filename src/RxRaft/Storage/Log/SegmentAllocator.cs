@@ -41,7 +41,7 @@ internal sealed class SegmentAllocator(
     private ulong firstCreatedNumber = ulong.MaxValue;      // the first segment that this process has created
 
     // Used in the background only.
-    private readonly StorageByteWriter recycledTable = new();       // kept, because it is large and often needed
+    private readonly ByteWriter recycledTable = new(maxRetainedBytes: 8 << 20);       // kept, because it is large and often needed
     private readonly Queue<string> spareFileNames = new();
 
     /// <summary>Called in the background after each attempt to prepare a segment.</summary>
@@ -224,7 +224,7 @@ internal sealed class SegmentAllocator(
 
     private static void WriteHeader(IFile file, SegmentHeader header)
     {
-        var sector = new StorageByteWriter();
+        var sector = new ByteWriter();
         header.Write(sector);
         sector.PadToMultiple(SegmentHeader.SectorSize);
         file.Write(sector.Written, 0);

@@ -20,7 +20,7 @@ internal static class Handshake
     /// <summary>Encodes the preface, followed by one handshake message.</summary>
     public static ReadOnlyMemory<byte> EncodeWithPreface(Proto.Kind kind, IMessage message)
     {
-        var buffer = new SendBuffer();
+        var buffer = new ByteWriter();
         buffer.Write(Preface);
         MessageWriter.WritePlainMessage(kind, message, buffer);
         return buffer.WrittenMemory;

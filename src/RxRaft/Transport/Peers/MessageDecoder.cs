@@ -19,7 +19,7 @@ internal sealed class MessageDecoder(NodeId sender, int maxFrameBytes, Transport
     public bool HasLeftFrames { get; private set; }
 
     /// <summary>Takes the complete frames, and returns their messages in order.</summary>
-    /// <remarks>It stops early when they have as many payloads as one frame may have: a few bytes can encode many equal ones.</remarks>
+    /// <remarks>It stops early when they have as many payloads as one frame may have: an entry of two bytes takes far more memory.</remarks>
     /// <exception cref="InvalidFrameException">A frame is too long, malformed or inconsistent.</exception>
     public Seq<Input.Receive> Decode(FrameBuffer frames)
     {
@@ -33,7 +33,7 @@ internal sealed class MessageDecoder(NodeId sender, int maxFrameBytes, Transport
             if (ReadMessage(frame) is not { } message) continue;
 
             messages.Add(new(sender, message));
-            payloadsLeft -= CountPayloads(message);
+            payloadsLeft -= MessageWriter.CountPayloads(message);
         }
 
         HasLeftFrames = payloadsLeft <= 0 && !frames.IsEmpty;
@@ -42,9 +42,6 @@ internal sealed class MessageDecoder(NodeId sender, int maxFrameBytes, Transport
         messages.Clear();
         return decoded.AsSeq();
     }
-
-    private static int CountPayloads(RaftMessage message) =>
-        (message as RaftMessage.AppendEntries)?.Entries.Count ?? (message as RaftMessage.Forward)?.Proposals.Count ?? 0;
 
     /// <returns>Null if the frame is not for the node.</returns>
     private RaftMessage? ReadMessage(in Frame frame)

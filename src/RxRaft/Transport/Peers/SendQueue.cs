@@ -31,7 +31,7 @@ internal sealed class SendQueue(TcpConnectionOptions options, TransportMonitor m
         }
     }
 
-    private long ByteCount => (long)queued.Frames.Count + writing.Frames.Count;
+    private long ByteCount => (long)queued.Frames.Length + writing.Frames.Length;
 
     private bool IsFull => ByteCount > options.MaxQueuedBytes;
 
@@ -133,7 +133,26 @@ internal sealed class SendQueue(TcpConnectionOptions options, TransportMonitor m
 
     private void DropOldest()
     {
-        var dropped = queued.Frames.DropOldestFrames(IsDroppable, Math.Max(0, options.MaxQueuedBytes / 2 - writing.Frames.Count));
+        var frames = queued.Frames.Written;
+        var excess = frames.Length - Math.Max(0, options.MaxQueuedBytes / 2 - writing.Frames.Length);
+        var (keptLength, dropped) = (0, 0);
+        for (var offset = 0; offset < frames.Length;)
+        {
+            var header = FrameHeader.Read(frames[offset..], int.MaxValue);
+            if (offset - keptLength < excess && IsDroppable(header.Kind))
+            {
+                dropped++;
+            }
+            else
+            {
+                frames.Slice(offset, header.FrameLength).CopyTo(frames[keptLength..]);
+                keptLength += header.FrameLength;
+            }
+
+            offset += header.FrameLength;
+        }
+
+        queued.Frames.Truncate(keptLength);
         queued.Count -= dropped;
         CountDropped(dropped);
     }
@@ -145,7 +164,7 @@ internal sealed class SendQueue(TcpConnectionOptions options, TransportMonitor m
     }
 
     /// <returns>Null if that lane gets no more.</returns>
-    private SendBuffer? BeginBatch(PeerLane taker)
+    private ByteWriter? BeginBatch(PeerLane taker)
     {
         lock (gate)
         {
@@ -162,7 +181,7 @@ internal sealed class SendQueue(TcpConnectionOptions options, TransportMonitor m
         {
             if (taker != lane) return;
 
-            monitor.CountSent(writing.Count, writing.Frames.Count);
+            monitor.CountSent(writing.Count, writing.Frames.Length);
             writing.Frames.Clear();
             writing.Count = 0;
         }
@@ -170,7 +189,7 @@ internal sealed class SendQueue(TcpConnectionOptions options, TransportMonitor m
 
     private sealed class Batch
     {
-        public SendBuffer Frames { get; } = new();
+        public ByteWriter Frames { get; } = new();
 
         /// <summary>The number of frames.</summary>
         public int Count { get; set; }

@@ -12,7 +12,7 @@ namespace RxRaft.Transport;
 /// </remarks>
 internal sealed class RecordStream(ISocket socket) : MemoryStream
 {
-    private readonly SendBuffer unsent = new();
+    private readonly ByteWriter unsent = new();
     private int sentCount;
     private (Memory<byte> Buffer, TaskCompletionSource<int> Result)? openRead;
 
@@ -49,10 +49,10 @@ internal sealed class RecordStream(ISocket socket) : MemoryStream
     /// <returns>Whether the socket has taken all.</returns>
     public bool TryFlush()
     {
-        if (unsent.Count == 0) return true;
+        if (unsent.Length == 0) return true;
 
         sentCount += socket.Write(unsent.WrittenMemory.Span[sentCount..]);
-        if (sentCount < unsent.Count) return false;
+        if (sentCount < unsent.Length) return false;
 
         unsent.Clear();
         sentCount = 0;
@@ -68,7 +68,7 @@ internal sealed class RecordStream(ISocket socket) : MemoryStream
         return new(result.Task);
     }
 
-    public override void Write(ReadOnlySpan<byte> buffer) => unsent.Write(unsent.Count == 0 ? buffer[socket.Write(buffer)..] : buffer);
+    public override void Write(ReadOnlySpan<byte> buffer) => unsent.Write(unsent.Length == 0 ? buffer[socket.Write(buffer)..] : buffer);
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 

@@ -1,5 +1,4 @@
 using System.Linq;
-using Google.Protobuf;
 
 namespace RxRaft.Tests;
 
@@ -12,8 +11,9 @@ public sealed class ConfigurationDecodingTests
     {
         var (voterIds, newVoterIds, learnerIds) = (ParseIds(voters), ParseIds(newVoters), ParseIds(learners));
 
-        Assert.Equal($"Invalid configuration: {problem}",
-            Assert.Throws<InvalidFrameException>(() => DecodeFromAppendEntries(voterIds, newVoterIds, learnerIds)).Message);
+        Assert.EndsWith($"a Configuration: Invalid configuration: {problem}",
+            Assert.Throws<InvalidFrameException>(() => DecodeFromAppendEntries(voterIds, newVoterIds, learnerIds)).Message,
+            StringComparison.Ordinal);
         Assert.Equal($"Invalid configuration: {problem}",
             Assert.Throws<InvalidFrameException>(() => DecodeFromInstallSnapshot(voterIds, newVoterIds, learnerIds)).Message);
         Assert.Contains($"a Configuration: Invalid configuration: {problem}",
@@ -40,15 +40,8 @@ public sealed class ConfigurationDecodingTests
 
     private static ClusterConfiguration DecodeFromAppendEntries(ulong[] voters, ulong[] newVoters, ulong[] learners)
     {
-        var columns = new Proto.Payloads
-        {
-            RunKind        = { 3 },
-            RunLength      = { 1 },
-            RunTerm        = { 1 },
-            Configurations = { ToProto(voters, newVoters, learners) },
-        };
         var append = Assert.IsType<RaftMessage.AppendEntries>(Assert.Single(TestFrames.Decode(
-            TestFrames.Encode((ushort)Proto.Kind.AppendEntries, new Proto.AppendEntries { Entries = columns }))));
+            TestFrames.Encode(Proto.Kind.AppendEntries, new Proto.AppendEntries(), EncodeEntry(voters, newVoters, learners)))));
         return Assert.IsType<Payload.Configure>(Assert.Single(append.Entries).Payload).Configuration;
     }
 
@@ -62,16 +55,19 @@ public sealed class ConfigurationDecodingTests
     /// <summary>Decodes a stored change with one entry, see formats.md.</summary>
     private static ClusterConfiguration DecodeFromStorage(ulong[] voters, ulong[] newVoters, ulong[] learners)
     {
-        var buffer = new StorageByteWriter();
-        buffer.WriteBytes([LogEncoding.Change, 1, 0, 0, 0, 1, 1, LogEncoding.Configure]);
-        var configuration = ToProto(voters, newVoters, learners).ToByteArray();
-        buffer.WriteVarint((ulong)configuration.Length);
-        buffer.WriteBytes(configuration);
-        buffer.WriteVarint(1);      // the term of the entry
-
-        var record = new StorageByteReader(buffer.Written.ToArray(), "log", 0).ReadRecord();
+        byte[] change = [LogEncoding.Change, 1, 0, 0, 0, 1, .. EncodeEntry(voters, newVoters, learners)];
+        var record = new StorageByteReader(change, "log", 0).ReadRecord();
         var entry  = Assert.Single(Assert.IsType<LogRecord.Change>(record).Persist.Entries);
         return Assert.IsType<Payload.Configure>(entry.Payload).Configuration;
+    }
+
+    private static byte[] EncodeEntry(ulong[] voters, ulong[] newVoters, ulong[] learners)
+    {
+        var buffer = new ByteWriter();
+        buffer.WriteBytes([1, (byte)EntryKind.Configure]);
+        buffer.WriteMessage(ToProto(voters, newVoters, learners));
+        buffer.WriteVarint(1);      // the term of the entry
+        return buffer.Written.ToArray();
     }
 
     private static Proto.Configuration ToProto(ulong[] voters, ulong[] newVoters, ulong[] learners) =>

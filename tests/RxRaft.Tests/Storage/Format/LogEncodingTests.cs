@@ -11,7 +11,7 @@ public sealed class LogEncodingTests
         var keyed = timed with { Key = new(UInt128.MaxValue / 7, TimeSpan.FromMinutes(5), MaxKeys: 3) };
         keyed = keyed with { Key = keyed.Key!.Value with { KnownTime = TimeSpan.FromDays(900), CallAge = TimeSpan.FromTicks(7) } };
         var entries = toSeq(Seq(plain, timed, keyed).Map((i, command) => new LogEntry(new(new(1), new((ulong)i + 1)), command))).Strict();
-        var buffer = new StorageByteWriter();
+        var buffer = new ByteWriter();
 
         buffer.WriteChange(new(new(1), None, None, LogPosition.Zero, LogIndex.Zero, entries, entries.Last.Position), None);
 

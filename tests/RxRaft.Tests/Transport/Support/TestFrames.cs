@@ -11,7 +11,7 @@ internal static class TestFrames
     /// <summary>Encodes each message as a frame, one after the other.</summary>
     public static byte[] Encode(params IEnumerable<RaftMessage> messages)
     {
-        var (buffer, writer) = (new SendBuffer(), new MessageWriter(MaxFrameBytes));
+        var (buffer, writer) = (new ByteWriter(), new MessageWriter(MaxFrameBytes));
         foreach (var message in messages) Assert.True(writer.TryWrite(message, buffer));
         return buffer.WrittenMemory.ToArray();
     }
@@ -19,9 +19,9 @@ internal static class TestFrames
     /// <summary>Encodes any protobuf message as a frame, also an invalid one.</summary>
     public static byte[] Encode(Proto.Kind kind, Google.Protobuf.IMessage message, params byte[] attachment)
     {
-        var buffer = new SendBuffer();
+        var buffer = new ByteWriter();
         MessageWriter.WritePlainMessage(kind, message, buffer);
-        new FrameHeader(kind, buffer.Count - FrameHeader.HeaderLength, attachment.Length).Write(buffer[..FrameHeader.HeaderLength]);
+        new FrameHeader(kind, buffer.Length - FrameHeader.HeaderLength, attachment.Length).Write(buffer.Written);
         buffer.Write(attachment);
         return buffer.WrittenMemory.ToArray();
     }

@@ -77,7 +77,7 @@ internal static class StorageFuzz
     /// <summary>The checksum of the header would reject most cases before their frames are read.</summary>
     private static SegmentFile OpenWithValidHeader(byte[] bytes)
     {
-        var content = new StorageByteWriter();
+        var content = new ByteWriter();
         (Header with { Size = Math.Max(bytes.Length, SegmentHeader.SectorSize) }).Write(content);
         content.PadToMultiple(SegmentHeader.SectorSize);
         content.WriteBytes(bytes.AsSpan(Math.Min(bytes.Length, SegmentHeader.SectorSize)));
@@ -94,7 +94,7 @@ internal static class StorageFuzz
         {
             if (operation is not StorageOperation.PersistBatch { Changes: var changes }) continue;
 
-            var writer = new StorageByteWriter();
+            var writer = new ByteWriter();
             if (sequence == 1) writer.WriteCheckpoint(summary);
             foreach (var change in changes)
             {

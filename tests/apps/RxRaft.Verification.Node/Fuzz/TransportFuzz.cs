@@ -63,7 +63,7 @@ internal static class TransportFuzz
 
     private static void CheckRoundTrip(RaftMessage message)
     {
-        var buffer = new SendBuffer();
+        var buffer = new ByteWriter();
         if (!new MessageWriter(MaxFrameBytes).TryWrite(message, buffer)) return;     // near the limit: the input was encoded shorter
 
         var rest = new ReadOnlySequence<byte>(buffer.WrittenMemory);
@@ -99,7 +99,7 @@ internal static class TransportFuzz
         return CorrectLength(random, bytes);
     }
 
-    /// <summary>Corrects the length in the header, except in one case of five, so that the reader does not stop at the length.</summary>
+    /// <summary>Corrects a length in the header, except in one case of five, so that the reader does not stop at the length.</summary>
     private static byte[] CorrectLength(Random random, List<byte> bytes)
     {
         var result = bytes.ToArray();
@@ -107,7 +107,10 @@ internal static class TransportFuzz
 
         var attachmentLength = BitConverter.ToUInt32(result, 4);
         var contentLength    = result.Length - FrameHeader.HeaderLength;
-        BitConverter.TryWriteBytes(result.AsSpan(0), (uint)Math.Max(0, contentLength - attachmentLength));
+        var messageLength    = BitConverter.ToUInt32(result, 0);
+        var wasAttachmentChanged = attachmentLength > 0 && random.Next(4) > 0;
+        if (wasAttachmentChanged) BitConverter.TryWriteBytes(result.AsSpan(4), (uint)Math.Max(0, contentLength - messageLength));
+        else BitConverter.TryWriteBytes(result.AsSpan(0), (uint)Math.Max(0, contentLength - attachmentLength));
         return result;
     }
 
@@ -121,7 +124,7 @@ internal static class TransportFuzz
 
     private static byte[] Write(RaftMessage message)
     {
-        var buffer = new SendBuffer();
+        var buffer = new ByteWriter();
         new MessageWriter(MaxFrameBytes).TryWrite(message, buffer);
         return buffer.WrittenMemory.ToArray();
     }
@@ -136,7 +139,7 @@ internal static class TransportFuzz
         return
         [
             new RaftMessage.AppendEntries(term, round, last, entries, new(900)),
-            new RaftMessage.AppendEntries(term, round, last, entries.Take(1).Strict(), new(900)),
+            new RaftMessage.AppendEntries(term, round, last, entries.Take(2).Strict(), new(900)),
             new RaftMessage.AppendEntries(term, round, last, [], new(900)),
             new RaftMessage.AppendEntriesReply(term, round, new AppendResult.Conflict(last)),
             new RaftMessage.InstallSnapshot(term, round, new(last, joint, 1_000), 10, new byte[50]),
@@ -154,6 +157,14 @@ internal static class TransportFuzz
         3 => Payload.Noop.Instance,
         5 => new Payload.OpenSession(new(SessionId.None, (ulong)n * 77_777), 100),
         7 => new Payload.Configure(configuration),
-        _ => new Payload.Command(new(new((ulong)n % 5), (ulong)n), (ulong)n / 2, new byte[n]),
+        _ when n % 20 == 0 => new Payload.ClockTick(new(n)),
+        _ when n == 21 => Payload.CheckState.Instance,
+        _ when n == 22 => new Payload.ClaimStream("orders", new(17)),
+        _ => new Payload.Command(new(new((ulong)n / 14), (ulong)n), FirstUnanswered: 1, new byte[n])
+        {
+            TimeSincePrevious = new(n % 11 == 0 ? n : 0),
+            WallClock = n % 17 == 0 ? n : 0,
+            Key = n > 24 ? new((ulong)n, TimeSpan.FromMinutes(5), MaxKeys: 100) : null,
+        },
     };
 }

@@ -3,9 +3,9 @@ using System.Runtime.InteropServices;
 
 namespace RxRaft.Tests;
 
-public sealed class SendBufferTests
+public sealed class ByteWriterTests
 {
-    private readonly SendBuffer buffer = new();
+    private readonly ByteWriter buffer = new();
 
     [Fact]
     public void Large_array_is_free_for_the_garbage_collector_after_its_use()
@@ -22,7 +22,7 @@ public sealed class SendBufferTests
     public void Large_array_is_reused_until_it_is_collected()
     {
         var array = SendBurst();
-        buffer.Append(new byte[] { 7 });
+        buffer.WriteByte(7);
 
         Assert.Same(array, SendBurst(bytes: 1 << 20));
         Assert.Equal(7, array[0]);
@@ -33,7 +33,7 @@ public sealed class SendBufferTests
 
     private byte[] SendBurst(int bytes = 2 << 20)
     {
-        buffer.Append(new byte[bytes]);
+        buffer.WriteBytes(new byte[bytes]);
         Assert.True(MemoryMarshal.TryGetArray(buffer.WrittenMemory, out var written));
         buffer.Clear();
         return written.Array!;

@@ -1,0 +1,22 @@
+namespace RxRaft.Transport;
+
+/// <summary>The first byte of an encoded entry. formats.md describes what follows each.</summary>
+internal enum EntryKind : byte
+{
+    Noop = 0,
+    Command = 1,
+    OpenSession = 2,
+    Configure = 3,
+    CheckState = 4,
+    TimedCommand = 5,
+    KeyedCommand = 6,
+    OpenOrderedSession = 7,
+    ClockTick = 8,
+    ClaimStream = 9,
+
+    /// <summary>A command that differs from the entry before it only in its bytes and its sequence number, and has no times.</summary>
+    NextCommand = 10,
+
+    /// <summary>The same with an idempotency key.</summary>
+    NextKeyedCommand = 11,
+}
