@@ -9,22 +9,29 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace RxRaft.Architecture;
 
-/// <summary>A folder names only folders to its left, in the order that architecture.md gives for its project.</summary>
+/// <summary>A folder names only folders to its left, in the order that architecture.md gives for its parent.</summary>
 /// <remarks>The compiler says what each name means. Comments may refer to anything.</remarks>
 public sealed class LayerTests
 {
-    /// <summary>The name for the files that are directly in the folder of the project.</summary>
+    /// <summary>The name for the files that are directly in a folder with layers.</summary>
     private const string TopLevel = "*.cs";
 
-    public static TheoryData<string> Projects => ["RxRaft.Core", "RxRaft", "RxRaft.Hosting", "RxRaft.Coordination", "RxRaft.Testing"];
+    public static TheoryData<string> Roots =>
+    [
+        "RxRaft.Core", "RxRaft", "RxRaft/Platform", "RxRaft/Network", "RxRaft/Observing", "RxRaft/Node", "RxRaft.Hosting",
+        "RxRaft.Coordination", "RxRaft.Testing",
+    ];
 
-    [Theory, MemberData(nameof(Projects))]
-    public void Page_gives_each_folder_one_layer(string project) =>
-        Assert.Equal(GetSources(project).Select(file => GetFolder(file.Path)).Distinct().Order(), GetLayers(project).Order());
+    [Theory, MemberData(nameof(Roots))]
+    public void Page_gives_each_folder_one_layer(string root) =>
+        Assert.Equal(GetSources(root).Select(file => GetFolder(root, file.Path)).Distinct().Order(), GetLayers(root).Order());
 
-    [Theory, MemberData(nameof(Projects))]
-    public void Folders_name_only_folders_to_their_left(string project) =>
-        Findings.None(FindUpwardNames(GetSources(project), GetLayers(project), GetGlobalUsings(project)));
+    [Theory, MemberData(nameof(Roots))]
+    public void Folders_name_only_folders_to_their_left(string root)
+    {
+        var project = root.Split('/')[0];
+        Findings.None(FindUpwardNames(root, GetSources(project), GetLayers(root), GetGlobalUsings(project)));
+    }
 
     [Theory]
     [InlineData("class A { B b; }", "B")]
@@ -41,16 +48,19 @@ public sealed class LayerTests
             new("src/P/High/C.cs", "static class C { public static int Twice(this int n) => n; }"),
         ];
 
-        Assert.Equal(names, string.Join(' ', FindUpwardNames(files, ["Low", "High"], "").Select(finding => finding.Split(' ')[2])));
+        var findings = FindUpwardNames("P", files, ["Low", "High"], globalUsings: "");
+
+        Assert.Equal(names, string.Join(' ', findings.Select(finding => finding.Split(' ')[2])));
     }
 
-    private static IEnumerable<string> FindUpwardNames(IReadOnlyList<SourceFile> files, List<string> layers, string globalUsings)
+    private static IEnumerable<string> FindUpwardNames(
+        string root, IReadOnlyList<SourceFile> files, List<string> layers, string globalUsings)
     {
         var trees = files.Select(file => CSharpSyntaxTree.ParseText(file.Text, path: file.Path)).ToList();
         var compilation = CSharpCompilation.Create("Layers", [.. trees, CSharpSyntaxTree.ParseText(globalUsings)], GetReferences());
         var declared = trees.SelectMany(tree => GetDeclaredNames(tree).Select(name => (Name: name, Layer: GetLayer(tree)))).ToList();
 
-        foreach (var tree in trees)
+        foreach (var tree in trees.Where(tree => GetLayer(tree) >= 0))
         {
             // Asking the compiler is slow, so only names that a higher layer declares are looked up.
             var higherNames = declared.Where(name => name.Layer > GetLayer(tree)).Select(name => name.Name).ToHashSet();
@@ -62,7 +72,8 @@ public sealed class LayerTests
                     yield return $"{tree.FilePath}:{GetLine(name)} names {name.Identifier.Text} of {target.FilePath}";
         }
 
-        int GetLayer(SyntaxTree tree) => layers.IndexOf(GetFolder(tree.FilePath));
+        int GetLayer(SyntaxTree tree) =>
+            tree.FilePath.StartsWith($"src/{root}/", StringComparison.Ordinal) ? layers.IndexOf(GetFolder(root, tree.FilePath)) : -1;
     }
 
     /// <summary>The types and extension members of a file: every other member is reached through one of them.</summary>
@@ -83,15 +94,16 @@ public sealed class LayerTests
 
     private static int GetLine(SyntaxNode node) => node.GetLocation().GetLineSpan().StartLinePosition.Line + 1;
 
-    private static string GetFolder(string path) => path.Split('/') is [_, _, var folder, _, ..] ? folder : TopLevel;
+    private static string GetFolder(string root, string path) =>
+        path[$"src/{root}/".Length..].Split('/') is [var folder, _, ..] ? folder : TopLevel;
 
-    private static IReadOnlyList<SourceFile> GetSources(string project) => Repository.Files("*.cs", $"src/{project}");
+    private static IReadOnlyList<SourceFile> GetSources(string root) => Repository.Files("*.cs", $"src/{root}");
 
     /// <summary>Reads a line such as <c>RxRaft.Core/  Primitives &lt; State</c>, which may continue in the next lines.</summary>
-    private static List<string> GetLayers(string project)
+    private static List<string> GetLayers(string root)
     {
         var page = Repository.Read("src/docs/internals/architecture.md");
-        var order = Regex.Match(page, $@"^{Regex.Escape(project)}/ +(\S+(\s+< \S+)+)", RegexOptions.Multiline);
+        var order = Regex.Match(page, $@"^{Regex.Escape(root)}/ +(\S+(\s+< \S+)+)", RegexOptions.Multiline);
         return [.. order.Groups[1].Value.Split('<', StringSplitOptions.TrimEntries)];
     }
 

@@ -7,7 +7,7 @@ namespace RxRaft.Architecture;
 /// <summary>The network code reaches the world only through <c>INetwork</c>, so that all of it runs in virtual time.</summary>
 public sealed class NetworkSeamTests
 {
-    private const string Transport = "src/RxRaft/Transport";
+    private const string Transport = "src/RxRaft/Network/Transport";
 
     private static readonly Regex World = new(string.Join('|',
         @"\b(Stopwatch|NodeClock|TimeProvider|TickCount\w*|DateTime(Offset)?\.\w*Now|Environment)\b",
@@ -18,7 +18,8 @@ public sealed class NetworkSeamTests
         @"\b(Dns\.Get\w+|SslStream|NetworkStream|TcpClient|TcpListener|TcpSocket|new Socket|new Timer)\b",
         @"(Observable\.(Timer|Interval)|\.(Delay|Timeout|Throttle))\((?!.*[Ll]oop)"));     // Rx's default is the thread pool
 
-    private static IEnumerable<SourceFile> AboveTheSeam => Repository.Files("*.cs", Transport, "src/RxRaft/Remote", "src/RxRaft/Serving")
+    private static IEnumerable<SourceFile> AboveTheSeam => Repository
+        .Files("*.cs", Transport, "src/RxRaft/Client/Remote", "src/RxRaft/Serving")
         .Where(file => !Regex.IsMatch(file.Path, $"^{Transport}/(Sockets|Tls)/"));
 
     [Fact]

@@ -107,8 +107,7 @@ public sealed class SourceTests
     }
 
     private static bool IsCompletedByGenerator(SourceFile file) =>
-        Regex.IsMatch(file.Text, @"^\s*\[(LoggerMessage\(|JSImport\(|JSExport\]|JsonSerializable\(|ValueObject<)", RegexOptions.Multiline)
-        || file.Text.Contains("static partial void", StringComparison.Ordinal);
+        Regex.IsMatch(file.Text, @"^\s*\[(LoggerMessage\(|JSImport\(|JSExport\]|JsonSerializable\(|ValueObject<)", RegexOptions.Multiline);
 
     private static IEnumerable<string> FindTooWide(SourceFile file) =>
         from line in file.Lines

@@ -87,7 +87,7 @@ internal static class NodeStateComparison
         return ownField.Concat(allParts.SelectMany(part => GetFields(JoinPath(partPath, part.Name), part.Type, part.Value)));
     }
 
-    /// <summary>Returns the parts of a value with their names; null for a value that is shown as a whole, such as a number or a set.</summary>
+    /// <summary>Returns the named parts of a value; null for a value that is shown as a whole, such as a number or a set.</summary>
     private static IEnumerable<(string Name, Type Type, object? Value)>? GetParts(object value)
     {
         var type = value.GetType();

@@ -24,3 +24,10 @@ internal static class OutboxMetrics
             getOutboxes().Select(outbox => new Measurement<T>(getValue(outbox), RaftMetrics.Tag("rxraft.outbox.name", outbox.Name)));
     }
 }
+
+/// <summary>The metrics of one outbox.</summary>
+/// <param name="Name">The name of the outbox.</param>
+/// <param name="Backlog">The number of its items.</param>
+/// <param name="Age">The time since its oldest item was added, by wall clocks; 0 without one.</param>
+/// <param name="Failures">The failed attempts at this node since its start.</param>
+internal sealed record OutboxMeasurement(string Name, int Backlog, TimeSpan Age, long Failures);

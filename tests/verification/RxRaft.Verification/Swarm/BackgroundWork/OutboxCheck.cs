@@ -4,6 +4,7 @@ using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
+using RxRaft.Hosting;
 
 namespace RxRaft.Verification;
 

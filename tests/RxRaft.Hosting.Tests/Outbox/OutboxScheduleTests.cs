@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>The reducer with the default settings, and receivers that the values of the items describe.</summary>
 public sealed class OutboxScheduleTests
@@ -320,7 +320,7 @@ public sealed class OutboxScheduleTests
 
     private string Add(Work work, string? receiver = null, string? group = null, int count = 1)
     {
-        var context = OutboxTests.At(1, ++index) with { WallClock = startDate + now };
+        var context = new ApplyContext { Term = new(1), Index = new(++index), WallClock = startDate + now };
         for (var i = 0; i < count; i++) outbox = outbox.Add(work, context, group, receiver);
         Step();
         return outbox.Items[^1].Key;

@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Threading;
 
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>Combines what the outboxes of a node tell it, because it has one drain, and one alarm of each kind. Thread-safe.</summary>
 /// <param name="report">Submits an input to the node.</param>

@@ -4,7 +4,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>Connects an outbox in a node's state with its handler.</summary>
 /// <param name="node">The node.</param>

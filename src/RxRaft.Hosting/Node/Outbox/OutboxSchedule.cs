@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>Decides when the items of an outbox are attempted, and when they are late.</summary>
 /// <remarks>

@@ -2,7 +2,7 @@ using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>Makes the attempts of an outbox during one lease. Thread-safe.</summary>
 /// <remarks>

@@ -23,6 +23,7 @@ public sealed class MessageReaderTests
 
         var decoded = (RaftMessage.AppendEntries)TestFrames.Decode(TestFrames.Encode(append)).Single()!;
 
+        Assert.Equal(append, decoded);
         Assert.Equal([7, 32_768, 32_768, 32_768, 1, 100_000, 7, 7], decoded.Entries.Map(GetArrayLength).ToArray());
     }
 

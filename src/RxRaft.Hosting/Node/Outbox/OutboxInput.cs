@@ -1,4 +1,4 @@
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>The outbox in the latest state of a node.</summary>
 /// <param name="WallClock">The wall-clock time at which it was read.</param>

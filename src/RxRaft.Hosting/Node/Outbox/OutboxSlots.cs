@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>An item of an outbox in a queue. Tickets are ordered by their times, and then as the items were added.</summary>
 internal readonly record struct OutboxTicket(MonotonicTime Time, long Number, string Key) : IComparable<OutboxTicket>

@@ -1,6 +1,6 @@
 using System.Collections.Generic;
 
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>The limits of one outbox. Pass them to <c>AddOutbox</c>. Each duration is above 0, and at most one day.</summary>
 public sealed record OutboxOptions

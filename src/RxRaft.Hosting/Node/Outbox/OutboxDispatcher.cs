@@ -4,7 +4,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>Gives an <see cref="OutboxSchedule{T}"/> its inputs, and does what it decides. Thread-safe.</summary>
 /// <remarks>All steps run on the observer threads, because they call a function of the user, and may look at a large backlog.</remarks>

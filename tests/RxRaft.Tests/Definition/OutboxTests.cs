@@ -53,5 +53,5 @@ public sealed class OutboxTests
     public void Context_of_a_unit_test_has_the_first_feature_level() =>
         Assert.Equal((1, 2), (default(ApplyContext).FeatureLevel, new ApplyContext { FeatureLevel = 2 }.FeatureLevel));
 
-    internal static ApplyContext At(ulong term, ulong index) => new() { Term = new(term), Index = new(index) };
+    private static ApplyContext At(ulong term, ulong index) => new() { Term = new(term), Index = new(index) };
 }

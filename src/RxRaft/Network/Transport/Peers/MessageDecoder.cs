@@ -19,7 +19,7 @@ internal sealed class MessageDecoder(NodeId sender, int maxFrameBytes, Transport
     public bool HasLeftFrames { get; private set; }
 
     /// <summary>Takes the complete frames, and returns their messages in order.</summary>
-    /// <remarks>It stops early when they have as many payloads as one frame may have: an entry of two bytes takes far more memory.</remarks>
+    /// <remarks>It stops early when they have as many payloads as one frame may have: decoding multiplies their size.</remarks>
     /// <exception cref="InvalidFrameException">A frame is too long, malformed or inconsistent.</exception>
     public Seq<Input.Receive> Decode(FrameBuffer frames)
     {

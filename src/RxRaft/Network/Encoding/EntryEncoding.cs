@@ -21,7 +21,8 @@ internal static class EntryEncoding
     {
         buffer.WriteVarint((ulong)proposals.Fold(0, static (sum, proposal) => sum + proposal.Count));
         var previous = default(PreviousCommand?);
-        for (var i = 0; i < proposals.Count; i++) previous = buffer.WriteRun(Term.Zero, proposals[i].Payload, proposals[i].Packed, previous);
+        for (var i = 0; i < proposals.Count; i++)
+            previous = buffer.WriteRun(Term.Zero, proposals[i].Payload, proposals[i].Packed, previous);
     }
 
     /// <returns>The last entry of the run; null if it is not a command.</returns>
