@@ -18,9 +18,6 @@ public sealed class RaftNode : IRaftNode, IAsyncDisposable
     /// <summary>The requests of operators, with their outcomes as values.</summary>
     internal OperatorRequests Operators => Runtime.Operators;
 
-    /// <summary>Measures the node's requests; null without a host.</summary>
-    internal INodeTelemetry? Telemetry => Runtime.Options.Host?.Telemetry;
-
     /// <summary>Starts a node. On blank storage it bootstraps a cluster with the listed members, or joins theirs.</summary>
     /// <param name="options"><see cref="RaftNodeOptions.InitialConfiguration"/> is required.</param>
     /// <param name="stateMachines">The same at every node, in any order: none, or up to 16 besides the one named <c>main</c>.</param>

@@ -318,7 +318,7 @@ public sealed class ClientConnectionTests : IDisposable
         RunUntil(() => node.ValueCount > 0);
 
         int? readsBefore = null;
-        client.Send(new() { Command = new() }, _ => readsBefore = replies.Count);
+        client.Send(new() { Command = new() }, _ => readsBefore = replies.Count, out _);
         RunUntil(() => node.RequestCount > Reads);
         client.Start(TimeSpan.FromHours(1), () => LinkUrgency.Urgent, _ => { });
         RunUntil(() => readsBefore is not null);
@@ -368,7 +368,7 @@ public sealed class ClientConnectionTests : IDisposable
 
     private void Send(int count, Request request)
     {
-        for (var i = 0; i < count; i++) client.Send(request, replies.Enqueue);
+        for (var i = 0; i < count; i++) client.Send(request, replies.Enqueue, out _);
     }
 
     /// <summary>Writes requests like a client that ignores the credits.</summary>
@@ -387,7 +387,8 @@ public sealed class ClientConnectionTests : IDisposable
     /// <summary>Uses all credits for commands, and stops waiting for their replies.</summary>
     private void SendAndAbandonWindow()
     {
-        var commands = Enumerable.Range(0, Credits.Window).Select(_ => client.Send(new() { Command = new() }, replies.Enqueue)).ToList();
+        var request = new Request { Command = new() };
+        var commands = Enumerable.Repeat(request, Credits.Window).Select(command => client.Send(command, replies.Enqueue, out _)).ToList();
         RunUntil(() => node.RequestCount == Credits.Window);
         commands.ForEach(command => command.Dispose());
     }

@@ -49,7 +49,7 @@ internal sealed class RawClient : IAsyncDisposable
     public async Task<Reply> Send(Request request)
     {
         var reply = new TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var sent = connection.Send(request, reply.SetResult);
+        using var sent = connection.Send(request, reply.SetResult, out _);
         return await reply.Task.WaitAsync(MaxWait);
     }
 

@@ -89,13 +89,13 @@ internal sealed record AddressRace
         Untried = Untried.Keep(other => other != target),
         Sockets = Sockets.Add(new(new(Id, target), ConnectStep.Tcp, now, now + settings.Timeout)),
         Latest = target,
-        NextStart = now + settings.AttemptDelay,
+        NextStart = now + DialOptions.AttemptDelay,
     };
 
     public AddressRace OnStep(HostAddress target, ConnectStep step, MonotonicTime now) => this with
     {
         Sockets = Sockets.Update(socket => socket.Id.Target == target, socket => socket with { Step = step }),
-        NextStart = Latest.Is(target) ? now + settings.AttemptDelay : NextStart,
+        NextStart = Latest.Is(target) ? now + DialOptions.AttemptDelay : NextStart,
     };
 
     public AddressRace OnFailure(ConnectFailure failure, MonotonicTime now)

@@ -20,7 +20,7 @@ internal sealed record DialOptions(TimeSpan Timeout, Backoff Backoff)
     public TimeSpan HandshakeSpacing { get; init; }
 
     /// <summary>The time in one step after which the next IP address of a name is tried too (RFC 8305, §5).</summary>
-    public TimeSpan AttemptDelay { get; init; } = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(250);
 
     public bool SupportsIPv6 { get; init; } = true;
 }

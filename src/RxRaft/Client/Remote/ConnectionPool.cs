@@ -41,7 +41,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
             throw;
         }
 
-        Route = new(Connection: null, Term: 0, Leader: 0, Loop.Time, replaced.Token);
+        Route = new(Connection: null, Leader: 0, Loop.Time, replaced.Token);
         routing = new(Loop, new(ProbeInterval: options.SilenceTimeout / 2), () => new RouteInput.Tick(), Execute);
         routing.States.Select(route => route.HasConfirmedLeader).DistinctUntilChanged().Subscribe(SetSpare);
 
@@ -127,8 +127,8 @@ internal sealed class ConnectionPool : IAsyncDisposable
         var (previous, previousEnd) = (Route, replaced);
         replaced = new();
         Route = best is null
-            ? new(Connection: null, Term: 0, Leader: 0, Loop.Time, replaced.Token)
-            : new(GetConnection(best.Id), best.Status.Term, best.Status.Leader, Loop.Time, replaced.Token);
+            ? new(Connection: null, Leader: 0, Loop.Time, replaced.Token)
+            : new(GetConnection(best.Id), best.Status.Leader, Loop.Time, replaced.Token);
         previousEnd.Cancel();
         previous.Connection?.EndOverdueRequests();
     }

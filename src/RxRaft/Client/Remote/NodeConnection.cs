@@ -59,9 +59,7 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Sends a request, and passes its replies to a function until the result is disposed.</summary>
     /// <param name="request">It is copied, so that it can be repeated.</param>
     /// <param name="onReply">Must be quick: it runs on the loop. Not called when the connection ends.</param>
-    public IDisposable Send(Request request, Action<Reply> onReply) => Send(request, onReply, out _);
-
-    /// <summary>Like <see cref="Send(Request, Action{Reply})"/>, and returns the id for <see cref="GrantCredit"/>.</summary>
+    /// <param name="id">For <see cref="GrantCredit"/>.</param>
     public IDisposable Send(Request request, Action<Reply> onReply, out ulong id)
     {
         var (sentId, isSubscription) = (id = CreateId(), request is not { Observe: null, Subscribe: null });

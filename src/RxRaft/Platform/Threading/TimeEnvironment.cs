@@ -1,7 +1,6 @@
 using System.Reactive.Concurrency;
 using System.Security.Cryptography;
 using System.Threading;
-using System.Threading.Tasks;
 
 namespace RxRaft;
 
@@ -24,9 +23,6 @@ internal abstract class TimeEnvironment
 
     /// <summary>False if a state machine may run alone, so that a test can look at its outbox.</summary>
     public abstract bool RequiresOutboxHandlers { get; }
-
-    /// <summary>Takes the code of a caller off the thread that has completed its task, if there is another one.</summary>
-    public abstract TaskContinuationOptions CallerContinuation { get; }
 
     /// <param name="scheduler">Null for the default, which is real time.</param>
     /// <remarks>All real schedulers of Rx derive from <see cref="LocalScheduler"/>; virtual ones, and their wrappers, do not.</remarks>
@@ -51,8 +47,6 @@ internal abstract class TimeEnvironment
 
         public override bool RequiresOutboxHandlers => true;
 
-        public override TaskContinuationOptions CallerContinuation => TaskContinuationOptions.None;
-
         public override IStopwatch StartClock(IScheduler scheduler) => NodeClock.TryStart() ?? scheduler.StartStopwatch();
 
         public override ulong DrawRandom(Func<ulong> drawRepeatable) =>
@@ -70,8 +64,6 @@ internal abstract class TimeEnvironment
         public override ulong? DefaultMinTerm => null;
 
         public override bool RequiresOutboxHandlers => false;
-
-        public override TaskContinuationOptions CallerContinuation => TaskContinuationOptions.ExecuteSynchronously;
 
         public override IStopwatch StartClock(IScheduler scheduler) => scheduler.StartStopwatch();
 
