@@ -21,9 +21,6 @@ internal readonly struct SessionResults<TResult> : IEquatable<SessionResults<TRe
     /// </summary>
     public ulong FirstUnanswered { get; private init; }
 
-    /// <summary>All stored outcomes. Each access creates a new map.</summary>
-    public Map<Ascending<ulong>, ulong, RequestOutcome<TResult>> BySequence => new(ToSortedArray());
-
     /// <summary>Finds the stored outcome of a command.</summary>
     /// <returns>None if the command has not been applied, or the client has already received the answer.</returns>
     public Option<RequestOutcome<TResult>> Find(ulong sequence) =>

@@ -63,7 +63,8 @@ public class SessionTableModelTests
         }
 
         Assert.Equal(model.State, builder.State);
-        Assert.Equal(model.Sessions[1].Results.Keys, builder.ReplicatedState.Sessions.ById[new(1)].Results.BySequence.Keys);
+        var stored = builder.ReplicatedState.Sessions.ById[new(1)].Results.ToSortedArray();
+        Assert.Equal(model.Sessions[1].Results.Keys, stored.Select(result => result.Sequence));
 
         void Check(Payload payload)
         {
@@ -91,8 +92,8 @@ public class SessionTableModelTests
                 (expectedSession.LastUsed, expectedSession.FirstUnanswered), (session.LastUsedIndex, session.Results.FirstUnanswered));
             Assert.Equal(
                 expectedSession.Results.Select(result => (result.Key, result.Value)),
-                session.Results.BySequence.Select(result => (result.Key,
-                Assert.IsType<RequestOutcome<string?>.Applied>(result.Value).Result)));
+                session.Results.ToSortedArray().Select(result => (result.Sequence,
+                Assert.IsType<RequestOutcome<string?>.Applied>(result.Outcome).Result)));
         }
     }, iter: 300);
 

@@ -55,7 +55,7 @@ public class SessionTableTests
         var state = Empty.OpenSession().Write(First, 1, "a").Write(First, 2, "b").Write(First, 3, "c", firstUnanswered: 2);
 
         var results = state.Sessions.ById[First].Results;
-        Assert.Equal([2ul, 3ul], results.BySequence.Keys.ToArray());
+        Assert.Equal([2ul, 3ul], results.ToSortedArray().Select(result => result.Sequence));
         Assert.Equal(2ul, results.FirstUnanswered);
     }
 
@@ -115,7 +115,7 @@ public class SessionTableTests
 
         Assert.Equal(Results(both), Results(Empty.OpenSession().Write(First, 1, "a").Write(First, 2, "b")));
         Assert.NotEqual(Results(first), Results(both));
-        Assert.Equal(Results(gap).BySequence, Results(received).BySequence);
+        Assert.Equal(Results(gap).ToSortedArray(), Results(received).ToSortedArray());
         Assert.NotEqual(Results(gap), Results(received));
         Assert.False(Results(first).Equals(first));
         Assert.True(Results(first) != Results(both) && !(Results(first) == Results(both)));
