@@ -175,8 +175,7 @@ internal sealed class WorkerRunner
         services.Threads.Run(() =>
         {
             left.OnNext(Unit.Default);
-            if (failure is null) left.OnCompleted();
-            else left.OnError(failure);
+            left.OnEnded(failure);
         });
     }
 }

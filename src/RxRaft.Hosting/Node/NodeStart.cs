@@ -23,11 +23,7 @@ internal sealed class NodeStart : IDisposable
     public void OnStarted(RaftNode node) => started.OnNext(node);
 
     /// <param name="reason">Why the start has failed, or the node has halted; null for a stop. Only the first call counts.</param>
-    public void End(Exception? reason)
-    {
-        if (reason is null) started.OnCompleted();
-        else started.OnError(reason);
-    }
+    public void End(Exception? reason) => started.OnEnded(reason);
 
     /// <summary>Waits until the node has started, or will never start. Throws the failure of its start.</summary>
     public async Task WaitAsync(CancellationToken cancellationToken)

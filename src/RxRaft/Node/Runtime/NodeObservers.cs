@@ -108,8 +108,7 @@ internal sealed class NodeObservers
         steps.End(reason);
         standings.End(reason);
         endOtherStreams?.Invoke(reason);
-        if (reason is null) transitions.OnCompleted();
-        else transitions.OnError(reason);
+        transitions.OnEnded(reason);
     }
 
     /// <remarks>Runs in every step, so it compares references where it can. A wrong result of false only wakes a thread.</remarks>

@@ -149,8 +149,7 @@ internal sealed class EntryApplier<TState>(
     public void End(Exception? reason)
     {
         Meter?.Dispose();
-        if (reason is null) states.OnCompleted();
-        else states.OnError(reason);
+        states.OnEnded(reason);
     }
 
     private void Restore(Snapshot snapshot, ReplicatedState<TState, RaftResult> state)

@@ -53,7 +53,7 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
     /// <summary>Ends the observer with the error, or with a completion if it is null.</summary>
     public void End(Exception? error)
     {
-        if (!isClosed) observers.Run(() => DeliverEnd(error is null ? observer.OnCompleted : () => observer.OnError(error)));
+        if (!isClosed) observers.Run(() => DeliverEnd(() => observer.OnEnded(error)));
     }
 
     /// <summary>Forwards nothing more, and unsubscribes from the latest run, because the observer has unsubscribed.</summary>

@@ -81,8 +81,7 @@ internal sealed class LocalSubscription<TState> : IDisposable
         if (isDisposed) return;
 
         if (reader.Cursor.End is null) reader.Cursor.Wait(() => Deliver(observer));
-        else if (reader.Cursor.End.Value is { } reason) observer.OnError(reason);
-        else observer.OnCompleted();
+        else observer.OnEnded(reader.Cursor.End.Value);
     }
 
     /// <param name="item">Null if there was only something that the subscriber does not get.</param>

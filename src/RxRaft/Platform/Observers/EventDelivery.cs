@@ -17,6 +17,13 @@ internal static class EventDelivery
     public static IObservable<T> DeliverLatestOn<T>(this IObservable<T> values, ObserverScheduler threads) =>
         Deliver(values, threads, new() { SkipsWhenSlow = false, IsReplaceable = _ => true });
 
+    /// <summary>Ends a stream with an error, or completes it if the error is null.</summary>
+    public static void OnEnded<T>(this IObserver<T> observer, Exception? error)
+    {
+        if (error is null) observer.OnCompleted();
+        else observer.OnError(error);
+    }
+
     private static IObservable<T> Deliver<T>(
         IObservable<T> events, ObserverScheduler threads, DeliveryRules<T> rules) => Observable.Create<T>(observer =>
     {

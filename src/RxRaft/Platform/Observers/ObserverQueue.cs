@@ -117,7 +117,7 @@ internal sealed class ObserverQueue<T> : IObserver<T>, IDisposable
             if (!isBatchPlanned) return;
         }
 
-        if (isAtEnd) DeliverEnd();
+        if (isAtEnd) observer.OnEnded(error);
         else if (pauses) scheduler.RunAfterPause(deliverLaterBatch);
         else scheduler.Run(deliverLaterBatch);
     }
@@ -153,11 +153,5 @@ internal sealed class ObserverQueue<T> : IObserver<T>, IDisposable
         var first = loss >= 0 ? loss : latest;
         if (first < latest) waiting.RemoveRange(first + 1, latest - first - 1);
         waiting.RemoveRange(0, first);
-    }
-
-    private void DeliverEnd()
-    {
-        if (error is null) observer.OnCompleted();
-        else observer.OnError(error);
     }
 }

@@ -55,11 +55,7 @@ internal sealed class LiveQueries<TState>
     }
 
     /// <param name="reason">Why the node has halted; null if it has stopped on request.</param>
-    public void End(Exception? reason)
-    {
-        if (reason is null) states.OnCompleted();
-        else states.OnError(reason);
-    }
+    public void End(Exception? reason) => states.OnEnded(reason);
 
     /// <summary>Returns the counters by the names of their queries.</summary>
     public KeyValuePair<string, QueryCounters>[] GetCounters()
@@ -126,9 +122,7 @@ internal sealed class LiveQueries<TState>
     {
         lock (gate) hasEnded = true;
         ended.OnNext(reason);
-        foreach (var query in queries.Values)
-            if (reason is null) query.States.OnCompleted();
-            else query.States.OnError(reason);
+        foreach (var query in queries.Values) query.States.OnEnded(reason);
     }
 
     /// <summary>The life of one view at this node. The lock of the owner protects its fields.</summary>

@@ -54,8 +54,7 @@ internal sealed class LiveView
     {
         if (Interlocked.Exchange(ref hasEnded, true)) return;
 
-        if (error is null) observer.OnCompleted();
-        else observer.OnError(error);
+        observer.OnEnded(error);
     }
 
     /// <remarks>The result of a query that has failed is old, and must not appear beside newer ones.</remarks>

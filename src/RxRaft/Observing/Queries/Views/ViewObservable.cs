@@ -99,11 +99,7 @@ internal abstract class ViewObservable<TState, TValue, T>(
     {
         protected override void Emit(LogIndex index, T value) => observer.OnNext(select(index, value));
 
-        protected override void EmitEnd(Exception? error)
-        {
-            if (error is null) observer.OnCompleted();
-            else observer.OnError(error);
-        }
+        protected override void EmitEnd(Exception? error) => observer.OnEnded(error);
     }
 
     private abstract class Subscriber(ViewObservable<TState, TValue, T> owner) : IObserver<ViewUpdate<TValue>>, IDisposable
