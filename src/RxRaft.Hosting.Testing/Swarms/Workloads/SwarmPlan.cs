@@ -137,13 +137,14 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
             .With(Faults.ScaleUp, random.NextBool(0.5) && size <= 3)
             .With(Faults.DetachedDisks, random.NextBool(0.6) && !plan.Kinds.HasAny(Faults.MemberChange, Faults.LostDisk))
             .With(Faults.OutdatedDisk, random.NextBool(0.7) && plan.Kinds.Has(Faults.LostDisk));
+        var spareCount = Faults.ScaleUp.CountSpareNodes(size);
         return plan with
         {
             Kinds = faults,
             Options = options with
             {
                 Origin     = random.NextBool(0.4) ? ClusterOrigin.Blank : ClusterOrigin.Bootstrapped,
-                NewMembers = faults.Has(Faults.ScaleUp) ? [.. CreateNewMembers(size, size + 1)] : options.NewMembers,  // a majority
+                NewMembers = faults.Has(Faults.ScaleUp) ? [.. CreateNewMembers(size, spareCount)] : options.NewMembers,
             },
         };
     }
