@@ -1,6 +1,6 @@
 namespace RxRaft.Tests;
 
-public sealed class IdempotencyKeyTests
+public sealed class IdempotencyKeyValidityTests
 {
     private const long Day = TimeSpan.TicksPerDay;
 
