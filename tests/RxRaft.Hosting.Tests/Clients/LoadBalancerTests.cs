@@ -1,7 +1,6 @@
 using System.Linq;
 using System.Net;
 using System.Threading.Tasks;
-using RxRaft.Testing;
 using Put = RxRaft.Testing.KeyValueCommand.Put;
 
 namespace RxRaft.Client;

@@ -2,8 +2,10 @@ using System.Collections.Generic;
 using System.IO;
 using System.Net;
 using System.Reactive.Concurrency;
+using RxRaft.Testing;
+using RxRaft.Transport;
 
-namespace RxRaft.Testing;
+namespace RxRaft.TestSupport;
 
 /// <summary>A TCP proxy. With several targets it is a load balancer, which uses them in turns and knows nothing of their health.</summary>
 /// <remarks>It accepts connections and bytes before its target does, so the operating system of neither side sees a failure.</remarks>
