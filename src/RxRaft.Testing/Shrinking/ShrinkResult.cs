@@ -33,9 +33,6 @@ internal sealed record ShrinkResult
                 + Testing.Transcript.Describe(delivered.Message)]
             : Testing.Transcript.GetLines(simulationEvent, messages: false)).ToValueList();
 
-    /// <summary>The events as a Mermaid sequence diagram.</summary>
-    public string Diagram => MermaidDiagram.Create(Events.Where(IsShown));
-
     /// <summary>Returns false for sent messages: only their deliveries are shown.</summary>
     private static bool IsShown(SimulationEvent simulationEvent) => simulationEvent is not SimulationEvent.Sent;
 }

@@ -99,7 +99,7 @@ public sealed class ShrinkerTests
             Assert.False(shrinker.FindViolatedProperty(rest) == property, $"not needed: {schedule.Events[removed]}");
         }
 
-        Assert.Contains("sequenceDiagram", shrunk.Diagram, StringComparison.Ordinal);
+        Assert.Contains("sequenceDiagram", MermaidDiagram.Create(shrunk.Events), StringComparison.Ordinal);
     }
 
     private static RecordedRun RecordRandomFaults(Func<NodeState, Input, Transition> step, ulong seed, Action<SimulatedCluster>? prepare)

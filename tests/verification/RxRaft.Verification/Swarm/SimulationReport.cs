@@ -42,7 +42,7 @@ internal static class SimulationReport
             + Invariant($"in {shrunk.AttemptCount} attempts. {shrunk.Failure.Detail}"));
         foreach (var line in shrunk.Transcript) output.WriteLine(line);
         output.WriteLine();
-        output.WriteLine($"```mermaid\n{shrunk.Diagram}```".ReplaceLineEndings(output.NewLine));
+        output.WriteLine($"```mermaid\n{MermaidDiagram.Create(shrunk.Events)}```".ReplaceLineEndings(output.NewLine));
     }
 
     /// <summary>Prints the summary of many runs, with the branches of the algorithm that they took.</summary>

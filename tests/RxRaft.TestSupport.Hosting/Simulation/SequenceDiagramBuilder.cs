@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Text;
 
-namespace RxRaft.Testing;
+namespace RxRaft.TestSupport;
 
 /// <summary>Builds a sequence diagram in the syntax of Mermaid, line by line.</summary>
 internal sealed class SequenceDiagramBuilder

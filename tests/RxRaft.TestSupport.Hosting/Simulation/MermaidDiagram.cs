@@ -1,7 +1,11 @@
 using System.Collections.Generic;
 using System.Linq;
+using LanguageExt;
+using RxRaft.Protocol;
+using RxRaft.Testing;
+using static LanguageExt.Prelude;
 
-namespace RxRaft.Testing;
+namespace RxRaft.TestSupport;
 
 /// <summary>Creates sequence diagrams of a run in the syntax of Mermaid.</summary>
 internal static class MermaidDiagram
