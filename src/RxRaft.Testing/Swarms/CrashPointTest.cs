@@ -76,8 +76,7 @@ public sealed class CrashPointTest<TState>(Workload<TState> workload)
     {
         var commands = new AppliedCommandCheck<TState>(workload.StateMachine);
         using var cluster = CreateCluster(commands, seed);
-        var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
-        var crash      = Option<SimulationEvent.Crashed>.None;
+        var crash = Option<SimulationEvent.Crashed>.None;
         using var restarts = cluster.Cluster.Events.OfType<SimulationEvent.Crashed>().Subscribe(crashed =>
         {
             crash = crashed;
@@ -91,7 +90,7 @@ public sealed class CrashPointTest<TState>(Workload<TState> workload)
             failure = new SimulationFailure("Crash point", $"no node reached the crash point {point}");
         var description = crash.Match(
             crashed => $"{crashed.Node} crashed {point}, at {Transcript.FormatTime(crashed.At)}", () => "no node crashed");
-        return new(seed, description, cluster.Cluster.Now, getReasons(), failure) { InjectedCrash = point };
+        return new(seed, description, cluster.Cluster.Now, failure) { InjectedCrash = point };
     }
 
     private Option<SimulationFailure> RunWorkload(

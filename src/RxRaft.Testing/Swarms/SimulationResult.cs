@@ -3,9 +3,8 @@ namespace RxRaft.Testing;
 /// <summary>The result of one simulated run.</summary>
 public sealed record SimulationResult
 {
-    internal SimulationResult(
-        ulong seed, string description, TimeSpan virtualTime, ReasonCounts reasons, Option<SimulationFailure> failure) =>
-        (Seed, Description, VirtualTime, Reasons, Failure) = (seed, description, virtualTime, reasons, failure.Case as SimulationFailure);
+    internal SimulationResult(ulong seed, string description, TimeSpan virtualTime, Option<SimulationFailure> failure) =>
+        (Seed, Description, VirtualTime, Failure) = (seed, description, virtualTime, failure.Case as SimulationFailure);
 
     /// <summary>The seed of the run.</summary>
     public ulong Seed { get; init; }
@@ -26,7 +25,4 @@ public sealed record SimulationResult
     /// The full path of the <see cref="ClusterJournal"/> of a failed run, if one was written.
     /// </summary>
     internal Option<string> FailureFile { get; init; }
-
-    /// <summary>The branches of the algorithm that were taken.</summary>
-    internal ReasonCounts Reasons { get; init; }
 }

@@ -12,8 +12,8 @@ public sealed class CrashPointTestTests
     public void Cluster_survives_a_crash_at_every_point_of_a_run()
     {
         var points = ShortTest.FindCrashPoints(seed: 1);
-        var results = points.AsEnumerable().Select(point => ShortTest.Run(seed: 1, point)).ToList();
-        var reasons = results.Aggregate(ReasonCounts.Empty, (sum, result) => sum + result.Reasons);
+        var reasons = new ReasonCounts();
+        var results = points.AsEnumerable().Select(point => ShortTest.Run(seed: 1, point, reasons.Attach)).ToList();
 
         Assert.All(results, result => Assert.True(result.Failure is null, $"{result}"));
         Assert.True(points.Count > 300, $"only {points.Count} points");

@@ -48,7 +48,7 @@ public sealed class SimulationRunnerTests
         {
             onRun(seed);
             var failure = seed % 10 == 0 ? new SimulationFailure("Liveness", "none") : Option<SimulationFailure>.None;
-            return new SimulationResult(seed, "", TimeSpan.FromSeconds(2), ReasonCounts.Empty, failure);
+            return new SimulationResult(seed, "", TimeSpan.FromSeconds(2), failure);
         });
 
     private sealed class ManualClock : TimeProvider

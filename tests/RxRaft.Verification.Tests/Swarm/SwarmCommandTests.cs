@@ -132,7 +132,8 @@ public sealed class SwarmCommandTests
     public void Summary_of_a_stopped_swarm_has_the_number_of_completed_runs()
     {
         using var output = new StringWriter { NewLine = "\n" };
-        SimulationReport.WriteSummary(output, SimulationSummary.Empty with { CompletedRuns = 7 }, runCount: 100, "seeds", wasStopped: true);
+        SimulationReport.WriteSummary(
+            output, SimulationSummary.Empty with { CompletedRuns = 7 }, new ReasonCounts(), runCount: 100, "seeds", wasStopped: true);
 
         Assert.Matches(@"\n7 of 100 seeds in 0\..*, then stopped: .*\n\z", output.ToString());
     }
@@ -140,7 +141,7 @@ public sealed class SwarmCommandTests
     [Fact]
     public void Progress_is_one_changing_line_on_a_terminal_and_separate_lines_elsewhere()
     {
-        var failedRun = new SimulationResult(1, "", TimeSpan.FromSeconds(2), ReasonCounts.Empty, new SimulationFailure("Liveness", "none"));
+        var failedRun = new SimulationResult(1, "", TimeSpan.FromSeconds(2), new SimulationFailure("Liveness", "none"));
         var summary = SimulationSummary.Empty.Add(failedRun) with { CompletedRuns = 25, Elapsed = TimeSpan.FromSeconds(10) };
 
         Assert.StartsWith(

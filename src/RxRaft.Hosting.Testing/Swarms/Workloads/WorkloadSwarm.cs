@@ -53,7 +53,6 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
         using var cluster = new StateMachineCluster<TState>(
             plan.Options with { Step = AlgorithmFactory(), CheckDeterminism = checksDeterminism },
             plan.Kinds.Has(Faults.Upgrade) ? versions.Old : stateMachine, new HistoricalScheduler(), Definition.NodeStateComparer);
-        var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
         var leaseCheck = new LeaseCheck(cluster.Cluster);
         var preferenceCheck = new PreferenceCheck(cluster.Cluster);
@@ -75,7 +74,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
 
         // Progress also ends when the clients have crashed, or when nodes have found a wrong state. That cause is then the failure.
         if (failure.Exists(found => found.Property == SimulationFailure.Liveness)) failure = workload.Crash | alarmCheck.Failure | failure;
-        return new(seed, plan.ToString(), cluster.Cluster.ProtocolTime, getReasons(),
+        return new(seed, plan.ToString(), cluster.Cluster.ProtocolTime,
             failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure | feedCheck.Failure
             | preferenceCheck.Failure);
     }

@@ -10,15 +10,11 @@ public sealed class StorageLossRecoveryTests
     {
         var seeds = Enumerable.Range(1, 200).Select(seed => (ulong)seed)
             .Where(seed => SwarmPlan.FromSeed(seed).Kinds.Has(Faults.LostDisk)).Take(12);
-        var (rejectedVotes, exclusions) = (0, 0);
-        foreach (var result in seeds.Select(seed => KeyValueSwarm.Test.Run(seed)))
-        {
-            Assert.Null(result.Failure);
-            rejectedVotes += result.Reasons.Occurred.Exists(reason => reason.Name == "VoteRejectionCause.NeverJoined") ? 1 : 0;
-            exclusions   += result.Reasons.Occurred.Exists(reason => reason.Name == "Reason.NodeRejected") ? 1 : 0;
-        }
+        var reasons = new ReasonCounts();
+        foreach (var seed in seeds) Assert.Null(KeyValueSwarm.Test.Run(seed, reasons.Attach).Failure);
 
-        Assert.True(rejectedVotes > 0 && exclusions > 0, $"runs with rejected votes: {rejectedVotes}, with exclusions: {exclusions}");
+        Assert.Contains("VoteRejectionCause.NeverJoined", reasons.Occurred.Map(reason => reason.Name));
+        Assert.Contains("Reason.NodeRejected", reasons.Occurred.Map(reason => reason.Name));
     }
 
     /// <summary>The node is a voter before its removal and after its return, so the members alone do not show the progress.</summary>

@@ -16,6 +16,8 @@ internal sealed class CrashPointCommand(
     private readonly CrashPointTest<StringMap> crashPointTest =
         new(Workloads.KeyValue) { AlgorithmFactory = algorithmFactory };
 
+    private readonly ReasonCounts reasons = new();
+
     /// <returns>An <see cref="ExitCode"/>.</returns>
     public int Run(SwarmOptions options)
     {
@@ -35,7 +37,7 @@ internal sealed class CrashPointCommand(
             summary = summary.Add(RunPoints(options, each, points, options.TimeLimit - summary.Elapsed));
         }
 
-        SimulationReport.WriteSummary(output, summary, pointCount, "points", cancellationToken.IsCancellationRequested);
+        SimulationReport.WriteSummary(output, summary, reasons, pointCount, "points", cancellationToken.IsCancellationRequested);
         return summary.Failures.IsEmpty ? ExitCode.Success : ExitCode.Failure;
     }
 
@@ -58,7 +60,7 @@ internal sealed class CrashPointCommand(
         var progress = new ProgressLine(output, isTerminal, (ulong)points.Count, "points", timeLimit);
         output.WriteLine(Invariant($"Seed {seed}: {points.Count} points, {options.Workers} at a time"));
         var summary = new SimulationRunner { WorkerCount = options.Workers, TimeLimit = timeLimit }.Run(
-            points.AsEnumerable().Select(Func<SimulationResult> (point) => () => crashPointTest.Run(seed, point)),
+            points.AsEnumerable().Select(Func<SimulationResult> (point) => () => crashPointTest.Run(seed, point, reasons.Attach)),
             (result, current) =>
             {
                 if (result.Failure is not null)

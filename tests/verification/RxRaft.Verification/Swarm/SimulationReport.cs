@@ -48,15 +48,17 @@ internal static class SimulationReport
     /// <summary>Prints the summary of many runs, with the branches of the algorithm that they took.</summary>
     /// <param name="output">Receives the lines.</param>
     /// <param name="summary">The summary of all completed runs.</param>
+    /// <param name="counts">The branches that they took.</param>
     /// <param name="runCount">The planned number of runs.</param>
     /// <param name="unit">The name of the runs in the text, for example <c>seeds</c>.</param>
     /// <param name="wasStopped">Whether the runs were stopped early.</param>
-    public static void WriteSummary(TextWriter output, SimulationSummary summary, ulong runCount, string unit, bool wasStopped)
+    public static void WriteSummary(
+        TextWriter output, SimulationSummary summary, ReasonCounts counts, ulong runCount, string unit, bool wasStopped)
     {
-        var reasons = summary.Reasons.Occurred;
+        var reasons = counts.Occurred;
         output.WriteLine(Invariant($"Branches taken: {reasons.Count} of {ReasonCounts.AllNames.Count}"));
         foreach (var (name, count) in reasons) output.WriteLine(Invariant($"  {count,12} {name}"));
-        var neverTaken = summary.Reasons.NeverOccurred;
+        var neverTaken = counts.NeverOccurred;
         output.WriteLine($"Never taken: {(neverTaken.IsEmpty ? "none" : string.Join(", ", neverTaken))}");
 
         var seconds = Math.Max(0.001, summary.Elapsed.TotalSeconds);

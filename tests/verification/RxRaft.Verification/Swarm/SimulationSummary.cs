@@ -4,21 +4,18 @@ namespace RxRaft.Verification;
 /// <param name="CompletedRuns">The number of completed runs, passed or failed.</param>
 /// <param name="VirtualTime">The virtual time of all runs together.</param>
 /// <param name="Elapsed">The elapsed real time.</param>
-/// <param name="Reasons">The branches of the algorithm that were taken.</param>
 /// <param name="Failures">The results of the failed runs, in the order of their completion.</param>
-internal sealed record SimulationSummary(
-    ulong CompletedRuns, TimeSpan VirtualTime, TimeSpan Elapsed, ReasonCounts Reasons, Seq<SimulationResult> Failures)
+internal sealed record SimulationSummary(ulong CompletedRuns, TimeSpan VirtualTime, TimeSpan Elapsed, Seq<SimulationResult> Failures)
 {
     /// <summary>The summary of no runs.</summary>
-    public static readonly SimulationSummary Empty = new(0, TimeSpan.Zero, TimeSpan.Zero, ReasonCounts.Empty, []);
+    public static readonly SimulationSummary Empty = new(0, TimeSpan.Zero, TimeSpan.Zero, []);
 
     /// <summary>Returns the sum of both summaries.</summary>
     public SimulationSummary Add(SimulationSummary other)
     {
         ArgumentNullException.ThrowIfNull(other);
         return new(
-            CompletedRuns + other.CompletedRuns, VirtualTime + other.VirtualTime, Elapsed + other.Elapsed, Reasons + other.Reasons,
-            Failures + other.Failures);
+            CompletedRuns + other.CompletedRuns, VirtualTime + other.VirtualTime, Elapsed + other.Elapsed, Failures + other.Failures);
     }
 
     /// <summary>Returns this summary with one more run. The elapsed time does not change.</summary>
@@ -29,7 +26,6 @@ internal sealed record SimulationSummary(
         {
             CompletedRuns = CompletedRuns + 1,
             VirtualTime   = VirtualTime + result.VirtualTime,
-            Reasons       = Reasons + result.Reasons,
             Failures      = result.Failure is not null ? Failures.Add(result) : Failures,
         };
     }

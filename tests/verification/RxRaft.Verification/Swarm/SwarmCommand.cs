@@ -20,6 +20,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
 
     private const int MaxFailureFiles = 10;                 // one defect can fail thousands of seeds
 
+    private readonly ReasonCounts reasons = new();
     private volatile int failureCount;
 
     /// <summary>The directory for the files of the first failed runs; null for no files.</summary>
@@ -92,7 +93,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
     /// <summary>Some seeds run a second time, with a state machine that has timers and an outbox.</summary>
     private SimulationResult Simulate(ulong seed, Action<SimulatedCluster>? onCreated)
     {
-        var result = WorkloadSwarm.Run(seed, onCreated);
+        var result = WorkloadSwarm.Run(seed, reasons.Attach + onCreated);
         return result.Failure is null && BackgroundWorkRun.IsPartOfSwarm(seed)
             ? result with
             {
@@ -123,7 +124,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
             },
             cancellation.Token);
         progress.Clear();
-        SimulationReport.WriteSummary(output, summary, seeds.Count, "seeds", cancellation.IsCancellationRequested);
+        SimulationReport.WriteSummary(output, summary, reasons, seeds.Count, "seeds", cancellation.IsCancellationRequested);
         return summary.Failures.IsEmpty ? ExitCode.Success : ExitCode.Failure;
     }
 }

@@ -1,21 +1,21 @@
+using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Linq;
+using LanguageExt;
+using RxRaft.Protocol;
+using RxRaft.Testing;
+using static LanguageExt.Prelude;
 
-namespace RxRaft.Testing;
+namespace RxRaft.TestSupport;
 
 /// <summary>
 /// Counts how often each <see cref="Reason"/> occurred. Every branch of the algorithm has its own reason, so this is the
-/// branch coverage of a run.
+/// branch coverage of some runs. Thread-safe.
 /// </summary>
 /// <remarks>The causes inside a reason, such as <see cref="StepDownCause"/>, are counted too.</remarks>
-internal sealed record ReasonCounts
+internal sealed class ReasonCounts
 {
-    /// <summary>No reason has occurred.</summary>
-    public static readonly ReasonCounts Empty = new(Map<string, long>());
-
-    private readonly Map<string, long> counts;
-
-    private ReasonCounts(Map<string, long> counts) => this.counts = counts;
+    private readonly ConcurrentDictionary<string, long> counts = [];
 
     /// <summary>The names of all reasons and causes, in alphabetical order.</summary>
     public static Seq<string> AllNames { get; } = toSeq(
@@ -25,42 +25,23 @@ internal sealed record ReasonCounts
 
     /// <summary>The names that occurred, each with its count.</summary>
     public Seq<(string Name, long Count)> Occurred =>
-        AllNames.Map(name => (Name: name, Count: counts.Find(name).IfNone(0))).Filter(entry => entry.Count > 0).Strict();
+        AllNames.Map(name => (Name: name, Count: counts.GetValueOrDefault(name))).Filter(entry => entry.Count > 0).Strict();
 
     /// <summary>The names that never occurred.</summary>
     public Seq<string> NeverOccurred => AllNames.Filter(name => !counts.ContainsKey(name)).Strict();
 
-    /// <summary>Returns the sum of both counts.</summary>
-    public static ReasonCounts operator +(ReasonCounts left, ReasonCounts right)
-    {
-        ArgumentNullException.ThrowIfNull(left);
-        ArgumentNullException.ThrowIfNull(right);
-        return new(right.counts.Fold(left.counts, (sum, name, count) =>
-            sum.AddOrUpdate(name, sum.Find(name).IfNone(0) + count)));
-    }
-
-    /// <inheritdoc cref="op_Addition"/>
-    public static ReasonCounts Add(ReasonCounts left, ReasonCounts right) => left + right;
-
     /// <summary>Starts counting the reasons of all nodes of a cluster.</summary>
-    /// <returns>A function that returns the counts up to the moment of its call.</returns>
-    public static Func<ReasonCounts> StartCounting(SimulatedCluster cluster)
+    public void Attach(SimulatedCluster cluster) => cluster.Events.Subscribe(currentEvent =>
     {
-        ArgumentNullException.ThrowIfNull(cluster);
-        var counts = new Dictionary<string, long>();
-        cluster.Events.Subscribe(currentEvent =>
+        var reasons = currentEvent switch
         {
-            var reasons = currentEvent switch
-            {
-                SimulationEvent.Started started => started.Transition.Reasons,
-                SimulationEvent.Stepped stepped => stepped.Transition.Reasons,
-                _ => [],
-            };
-            foreach (var reason in reasons)
-                foreach (var name in GetNames(reason)) counts[name] = counts.GetValueOrDefault(name) + 1;
-        });
-        return () => new(toMap(counts.Select(entry => (entry.Key, entry.Value))));
-    }
+            SimulationEvent.Started started => started.Transition.Reasons,
+            SimulationEvent.Stepped stepped => stepped.Transition.Reasons,
+            _ => [],
+        };
+        foreach (var reason in reasons)
+            foreach (var name in GetNames(reason)) counts.AddOrUpdate(name, 1, static (_, count) => count + 1);
+    });
 
     /// <summary>Returns the name of a reason, and that of its cause if it has one.</summary>
     private static Seq<string> GetNames(Reason reason)
