@@ -15,7 +15,7 @@ internal class StateMachineCluster<TState> : IDisposable
     private readonly IEqualityComparer<TState> stateComparer;
     private readonly ISerializer<TState> serializer;
 
-    /// <summary>Creates a cluster. No node runs before <see cref="StartAndAwaitLeader"/>.</summary>
+    /// <summary>Creates a cluster. No node runs before its <see cref="Cluster"/> is started.</summary>
     /// <param name="options">The nodes, their settings, and the faults of network, storage and clocks.</param>
     /// <param name="stateMachine">The state machine that runs on every node.</param>
     /// <param name="scheduler">A virtual-time scheduler, such as <c>HistoricalScheduler</c>.</param>
@@ -35,11 +35,6 @@ internal class StateMachineCluster<TState> : IDisposable
     /// <summary>The cluster itself: crashes and restarts nodes, cuts links, advances time.</summary>
     public SimulatedCluster Cluster { get; }
 
-    /// <summary>The running leader with the latest term.</summary>
-    /// <exception cref="InvalidOperationException">There is no leader.</exception>
-    public NodeId Leader =>
-        Cluster.Leader ?? throw new InvalidOperationException($"no leader, seed {Cluster.Seed}");
-
     /// <summary>The last state that each node has applied, with the index of its last entry.</summary>
     public Map<Ascending<NodeId>, NodeId, (LogIndex Index, TState State)> LatestStates { get; private set; } = [];
 
@@ -56,18 +51,6 @@ internal class StateMachineCluster<TState> : IDisposable
 
     /// <summary>Returns a random running node.</summary>
     public NodeId ChooseRunningNode(SeededRandom random) => Cluster.RunningNodes[random.NextInt(Cluster.RunningNodes.Count)];
-
-    /// <summary>Starts all nodes and runs the cluster until all of them follow the same leader.</summary>
-    /// <exception cref="LivenessException">There is no such leader within 10 s of virtual time.</exception>
-    public void StartAndAwaitLeader()
-    {
-        Cluster.Start();
-        ExpectWithin(HasCommonLeader, TimeSpan.FromSeconds(10), "common leader");
-    }
-
-    /// <summary>Advances virtual time.</summary>
-    /// <exception cref="PropertyViolationException">A safety property did not hold.</exception>
-    public void RunForMilliseconds(double milliseconds) => Cluster.RunFor(TimeSpan.FromMilliseconds(milliseconds));
 
     /// <summary>Advances virtual time until a condition holds.</summary>
     /// <param name="condition">The condition; checked every millisecond.</param>
@@ -96,9 +79,9 @@ internal class StateMachineCluster<TState> : IDisposable
         LatestStates.Find(node).Exists(latest => latest.Index == cluster.GetState(leader).CommitIndex)
         && cluster.GetState(node).CommitIndex == cluster.GetState(leader).Log.LastIndex));
 
-    /// <summary>Returns whether all running members follow the same leader.</summary>
-    public bool HasCommonLeader(SimulatedCluster cluster) => cluster.Leader.Exists(leader =>
-        GetRunningMembers(leader).ForAll(node => cluster.GetState(node).LeaderId.Exists(known => known == leader)));
+    /// <summary>Returns the running nodes that are members in the view of a leader.</summary>
+    public Seq<NodeId> GetRunningMembers(NodeId leader) =>
+        toSeq(Cluster.RunningNodes).Filter(Cluster.GetState(leader).Configuration.MemberSet.Contains);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -106,9 +89,6 @@ internal class StateMachineCluster<TState> : IDisposable
         Cluster.Dispose();
         GC.SuppressFinalize(this);
     }
-
-    private Seq<NodeId> GetRunningMembers(NodeId leader) =>
-        toSeq(Cluster.RunningNodes).Filter(Cluster.GetState(leader).Configuration.MemberSet.Contains);
 
     private void ObserveAppliedStates(NodeId node)
     {

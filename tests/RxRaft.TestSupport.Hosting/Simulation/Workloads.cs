@@ -1,6 +1,11 @@
 using System.Collections.Generic;
+using LanguageExt;
+using RxRaft.Protocol;
+using RxRaft.Testing;
+using static LanguageExt.Prelude;
+using StringMap = LanguageExt.Map<LanguageExt.ClassInstances.OrdStringOrdinal, string, string>;
 
-namespace RxRaft.Testing;
+namespace RxRaft.TestSupport;
 
 /// <summary>Predefined workloads.</summary>
 internal static class Workloads
