@@ -73,7 +73,7 @@ internal static class Compaction
     private static Transition OnRestored(NodeState state)
     {
         var pauseEnd = SnapshotSchedule.GetPauseEnd(state, state.Snapshot);
-        return WarnIfUnverified(state with { Compaction = state.Compaction with { PauseEnd = pauseEnd } }, before: state);
+        return WarnIfUnverified(state with { Compaction = state.Compaction with { PauseEnd = pauseEnd } }, previousSize: 0);
     }
 
     private static bool ReachesLimitAfter(NodeState state, LogIndex index) =>
@@ -122,7 +122,7 @@ internal static class Compaction
 
         return (idle with { Log = log })
             .WithReason(new Reason.LogCompacted(snapshot.LastIncluded, snapshot.Size, droppedEntries))
-            .Then(WarnIfUnverified, state)
+            .Then(WarnIfUnverified, state.Snapshot.Size)
             .Then(SnapshotInstallation.OnLogCompacted);
     }
 
@@ -174,12 +174,11 @@ internal static class Compaction
             Seq1<Effect>(takeSnapshot), Seq1<Reason>(new Reason.SnapshotStarted(lastIncluded)));
     }
 
-    /// <summary>Warns of the first snapshot since the start that is too large to be verified.</summary>
-    private static Transition WarnIfUnverified(NodeState state, NodeState before)
+    /// <summary>Warns of a snapshot that is too large to be verified, after a restore or when the state has outgrown the limit.</summary>
+    private static Transition WarnIfUnverified(NodeState state, long previousSize)
     {
         var (limit, size) = (state.Options.Snapshots.MaxVerifiedBytes, state.Snapshot.Size);
-        var hasWarned = before.Snapshot.Size > limit && before.Compaction.PauseEnd != MonotonicTime.Zero;
-        return limit > 0 && size > limit && !hasWarned
+        return limit > 0 && size > limit && previousSize <= limit
             ? state.WithReason(new Reason.SettingsWarning(TextFormat.Invariant(
                 $"Snapshots.MaxVerifiedBytes is {limit}, but a snapshot has {size} bytes: larger states are not verified")))
             : state.ToTransition();

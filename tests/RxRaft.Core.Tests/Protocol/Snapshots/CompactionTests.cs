@@ -366,6 +366,17 @@ public class CompactionTests
     }
 
     [Fact]
+    public void Next_snapshot_that_is_too_large_to_be_verified_causes_no_second_warning()
+    {
+        var (_, follower) = CreateCompactedFollower(commit: 4, Given.Settings with { Snapshots = new() { MaxVerifiedBytes = 8 } });
+
+        var next = (follower with { CommitIndex = Index(5) }).Applied(5).State.SnapshotTaken();
+
+        Assert.Single(next.Reasons.OfType<Reason.LogCompacted>());
+        Assert.Empty(next.Reasons.OfType<Reason.SettingsWarning>());
+    }
+
+    [Fact]
     public void Restore_of_a_large_snapshot_is_followed_by_a_pause_nine_times_as_long()
     {
         var restoring = RestartWithLargeSnapshot(Given.Settings) with { Now = Time(500) };
