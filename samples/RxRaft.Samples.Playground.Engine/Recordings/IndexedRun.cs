@@ -193,7 +193,7 @@ internal sealed class IndexedRun
         {
             var parts = new Stack<Journals.SavedState>([Decode(position)!.StateAfter!]);
             var state = JournalJson.Read<NodeState>(parts.Peek().State.Span);
-            var (log, first) = (JournalJson.BeforeEntries(state.Log), state.Log.Base.Index.Value);
+            var (log, first) = (JournalJson.PrepareForAppend(state.Log), state.Log.Base.Index.Value);
             for (var number = savedPositions.BinarySearch(position) - 1; parts.Peek().KeptThrough > first; number--)
             {
                 if (knownStates.TryGetValue(savedPositions[number], out var earlier))

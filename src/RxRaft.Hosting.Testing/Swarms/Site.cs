@@ -78,7 +78,7 @@ internal sealed class Site : Fleet, IDisposable
         var mayDiverge = swarm.Definition.Faults.Exists(fault => fault.Alarms.Contains(AlarmKind.StateDiverged));
         var options = SimulatedClusterOptions.Create(count, swarm.Seed) with
         {
-            BatchLimits = BatchPlanner.InSwarms,
+            BatchLimits = BatchPlanner.SwarmLimits,
             NewMembers = [.. Enumerable.Range(count + 1, spareCount).Select(id => new NodeId((ulong)id))],
             CheckDeterminism = swarm.Seed % 8 == 1 && !mayDiverge,        // it takes longer than all the rest
         };

@@ -6,7 +6,7 @@ namespace RxRaft.Testing;
 internal sealed class BatchPlanner(ulong seed, BatchPlan limits)
 {
     /// <summary>The limits in swarm tests. The delay is about the latency of the network, so that messages meet in a batch.</summary>
-    public static readonly BatchPlan InSwarms = BatchPlan.Immediate with { Delay = TimeSpan.FromMilliseconds(2) };
+    public static readonly BatchPlan SwarmLimits = BatchPlan.Immediate with { Delay = TimeSpan.FromMilliseconds(2) };
 
     private const double DelayProbability = 0.125, LimitProbability = 0.125;
     private const int MaxLimit = 4;

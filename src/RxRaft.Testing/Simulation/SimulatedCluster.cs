@@ -173,7 +173,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public void WipeStorage(NodeId node) => Disturb(node).WipeStorage();
 
     /// <summary>Starts every node that is not running.</summary>
-    /// <remarks>If the first call throws, it disposes the cluster, because a <c>using</c> of its result never gets it.</remarks>
+    /// <remarks>If the first call throws, it disposes the cluster, which no <c>using</c> statement has received yet.</remarks>
     public SimulatedCluster Start()
     {
         try

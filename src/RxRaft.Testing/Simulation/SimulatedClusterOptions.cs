@@ -74,7 +74,7 @@ public sealed record SimulatedClusterOptions
     /// <summary>Changes the options of a node at each start, for tests of the runtime.</summary>
     internal Func<RaftNodeOptions, RaftNodeOptions> CustomizeNode { get; init; } = options => options;
 
-    /// <summary>The longest delay and the largest size of a batch of inputs. No delay keeps the times in a test exact.</summary>
+    /// <summary>The longest delay and the largest size of a batch of inputs. By default none is delayed, so times are exact.</summary>
     internal BatchPlan BatchLimits { get; init; } = BatchPlan.Immediate;
 
     internal IReadOnlyList<RaftStateMachine> StateMachines { get; init; } = [];

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace RxRaft.Recording;
 
-/// <summary>The contracts of <see cref="JournalJson"/> in a program that creates none by reflection.</summary>
+/// <summary>The source-generated contracts that <see cref="JournalJson"/> uses when reflection is disabled, as with Native AOT.</summary>
 /// <remarks>The source generator does not find the cases of a union by itself, so each is listed.</remarks>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, IncludeFields = true)]
 [JsonSerializable(typeof(NodeState))]

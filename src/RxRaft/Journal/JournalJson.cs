@@ -33,10 +33,10 @@ internal static class JournalJson
 
     /// <summary>Adds the entries to a log that was read without them.</summary>
     public static RaftLog WithEntries(RaftLog log, LogEntries entries) =>
-        BeforeEntries(log).Append(entries).WithSnapshot(log.Snapshot, log.Base);
+        PrepareForAppend(log).Append(entries).WithSnapshot(log.Snapshot, log.Base);
 
-    /// <summary>Returns a log that was read without entries in a form to which they can be appended: its snapshot is at its base.</summary>
-    public static RaftLog BeforeEntries(RaftLog log) =>
+    /// <summary>Moves the snapshot of a log that was read without entries to its base, so that the entries can be appended.</summary>
+    public static RaftLog PrepareForAppend(RaftLog log) =>
         RaftLog.FromSnapshot(log.Snapshot with { LastIncluded = log.Base }, log.Base, log.Size);
 
     public static JsonSerializerOptions CreateOptions(IJsonTypeInfoResolver contracts) => new()

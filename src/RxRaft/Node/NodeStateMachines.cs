@@ -70,7 +70,7 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
         var threads = runtime.Threads;
         var replica = new Replica(runtime.Clients.Pending, [.. appliers]);
         var dryRuns = new UpgradeDryRuns(threads.LeaderWork, threads.Timers, runtime.Report);
-        var recorder = appliers is [] ? null : runtime.CreateDigestRecorder(replica);
+        var recorder = appliers is [] ? null : runtime.AttachDigestRecorder(replica);
         var worker = new StateMachineWorker(
             replica, runtime.Options.Storage, runtime.Clients.Pending, threads.StateMachine, threads.Snapshots, runtime.Options.Protocol,
             Progress, dryRuns)

@@ -55,7 +55,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
         var canFillUp     = kinds.Has(Faults.FullDisk);
         var options       = SimulatedClusterOptions.Create(size, seed) with
         {
-            BatchLimits = BatchPlanner.InSwarms,
+            BatchLimits = BatchPlanner.SwarmLimits,
             SkipIdleTime = false,       // the run decides when to skip: see DistantTimers
             NewMembers    = kinds.Has(Faults.MemberChange) ? [.. CreateNewMembers(size, random.NextInt(3))] : [],
             Network       = ChooseNetworkFaults(random),

@@ -37,7 +37,8 @@ internal sealed class AppliedCommandCheck<TState>(RaftStateMachine<TState> state
 
     /// <summary>Checks a history against the order of the log.</summary>
     /// <remarks>
-    /// A search for any order can take minutes, so it only follows a failure, which it explains better. It needs a model, and no timers.
+    /// If that check fails, a search of all orders follows, which explains the failure better but can take minutes. It runs only if the
+    /// workload has a model and no timer has fired.
     /// </remarks>
     public LinearizabilityResult<ICommand<TState>, object?> CheckLinearizability(
         History<ICommand<TState>, object?> history, Workload<TState> definition)

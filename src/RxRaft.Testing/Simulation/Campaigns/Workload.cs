@@ -32,8 +32,8 @@ public sealed record Workload<TState>
     /// times and the timers that the log shows. Then the test finds defects of the cluster, but not of the state machine.
     /// </summary>
     /// <remarks>
-    /// A model also gets the commands of timers, but no time. If no timer fires, its check is much faster when it implements
-    /// <see cref="IWorkloadModel{TState}.GetPartitionKey"/>.
+    /// A model also gets the commands of timers, but no time. If a check fails and no timer has fired, a search for another order follows.
+    /// That search is much faster if the model implements <see cref="IWorkloadModel{TState}.GetPartitionKey"/>.
     /// </remarks>
     public IWorkloadModel<TState>? Model { get; init; }
 

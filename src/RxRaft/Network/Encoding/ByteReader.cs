@@ -20,7 +20,7 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
 
     public byte ReadByte() => ReadBytes(1).Span[0];
 
-    /// <summary>Reads the next byte only if there is one, and it has a value.</summary>
+    /// <summary>Reads the next byte only if it equals <paramref name="expected"/>.</summary>
     public bool TryReadByte(byte expected)
     {
         var isNext = Remaining > 0 && bytes.Span[Position] == expected;

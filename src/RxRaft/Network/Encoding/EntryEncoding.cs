@@ -4,11 +4,11 @@ namespace RxRaft.Transport;
 /// <remarks>Equal entries give equal bytes, whether they are packed or not.</remarks>
 internal static class EntryEncoding
 {
-    /// <summary>Writes the number of some entries, and then each of them without its index.</summary>
+    /// <summary>Writes the count of the entries, and then each entry without its index.</summary>
     public static void WriteEntries(this ByteWriter buffer, LogEntries entries)
     {
         buffer.WriteVarint((ulong)entries.Count);
-        var previous = default(PreviousCommand?);
+        var previous = default(CommandHeader?);
         for (var i = 0; i < entries.RunCount; i++)
         {
             var (first, packed) = entries.GetRun(i);
@@ -20,14 +20,14 @@ internal static class EntryEncoding
     public static void WriteProposals(this ByteWriter buffer, Seq<Proposal> proposals)
     {
         buffer.WriteVarint((ulong)proposals.Fold(0, static (sum, proposal) => sum + proposal.Count));
-        var previous = default(PreviousCommand?);
+        var previous = default(CommandHeader?);
         for (var i = 0; i < proposals.Count; i++)
             previous = buffer.WriteRun(Term.Zero, proposals[i].Payload, proposals[i].Packed, previous);
     }
 
     /// <returns>The last entry of the run; null if it is not a command.</returns>
-    private static PreviousCommand? WriteRun(
-        this ByteWriter buffer, Term term, Payload payload, PackedCommands? packed, PreviousCommand? previous)
+    private static CommandHeader? WriteRun(
+        this ByteWriter buffer, Term term, Payload payload, PackedCommands? packed, CommandHeader? previous)
     {
         if (payload is not Payload.Command first)
         {
@@ -35,13 +35,13 @@ internal static class EntryEncoding
             return null;
         }
 
-        var current = new PreviousCommand(term, first.Request, first.FirstUnanswered);
-        if (current == previous?.Skip(1) && !HasTimes(first)) buffer.WriteNextCommand(first.Key, first.Bytes.Span);
+        var current = new CommandHeader(term, first.Request, first.FirstUnanswered);
+        if (current == previous?.AdvanceSequence(1) && !HasTimes(first)) buffer.WriteNextCommand(first.Key, first.Bytes.Span);
         else buffer.WriteEntry(term, payload);
         if (packed is null) return current;
 
         for (var i = 0; i < packed.Count; i++) buffer.WriteNextCommand(packed.GetKey(i), packed[i].Span);
-        return current.Skip(packed.Count);
+        return current.AdvanceSequence(packed.Count);
     }
 
     private static void WriteEntry(this ByteWriter buffer, Term term, Payload payload)
@@ -127,8 +127,9 @@ internal static class EntryEncoding
     private static bool HasTimes(Payload.Command command) => command.TimeSincePrevious != TimeSpan.Zero || command.WallClock != 0;
 
     /// <summary>What an <see cref="EntryKind.NextCommand"/> takes from the entry before it.</summary>
-    private readonly record struct PreviousCommand(Term Term, RequestId Request, ulong FirstUnanswered)
+    private readonly record struct CommandHeader(Term Term, RequestId Request, ulong FirstUnanswered)
     {
-        public PreviousCommand Skip(int count) => this with { Request = new(Request.Session, unchecked(Request.Sequence + (ulong)count)) };
+        public CommandHeader AdvanceSequence(int count) =>
+            this with { Request = new(Request.Session, unchecked(Request.Sequence + (ulong)count)) };
     }
 }

@@ -39,7 +39,7 @@ internal sealed class MessageWriter(int maximum)
     public static int CountPayloads(RaftMessage message) =>
         (message as RaftMessage.AppendEntries)?.Entries.Count ?? (message as RaftMessage.Forward)?.Proposals.Count ?? 0;
 
-    /// <summary>Appends a handshake message to a buffer, as one frame.</summary>
+    /// <summary>Appends a message without an envelope or an attachment to a buffer, as one frame.</summary>
     public static void WritePlainMessage(Kind kind, IMessage message, ByteWriter buffer)
     {
         var start = buffer.Length;

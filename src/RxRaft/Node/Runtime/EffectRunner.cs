@@ -49,7 +49,7 @@ internal sealed class EffectRunner : IDisposable
     /// <param name="transitions">The steps. Emits while the input queue is drained.</param>
     /// <param name="perform">Performs one effect when subscribed to, and emits the resulting inputs.</param>
     /// <param name="inputQueue">The node's input queue. Completions of effects continue in it.</param>
-    /// <param name="limits">A merged write takes only a part of the backlog, because the storage needs a buffer for it.</param>
+    /// <param name="limits">Determine the maximum size of a merged write, which the storage must hold in one buffer.</param>
     public static IObservable<Input> RunEffects(
         IObservable<Transition> transitions, Func<Effect, IObservable<Input>> perform, InputQueue inputQueue, Limits limits) =>
         Observable.Create<Input>(feedback =>

@@ -10,9 +10,9 @@ namespace RxRaft;
 
 /// <summary>Merges the inputs of a node, from any thread, into one sequence of batches. On real threads and in virtual time.</summary>
 /// <remarks>
-/// The thread that adds an item to an idle queue has it drained, including the items that others add meanwhile. So everything in the queue
-/// runs exclusively, and the node needs no locks. Rx's <c>Merge</c> would block each source during a step, and <c>ObserveOn</c> does not
-/// tell when no more inputs wait, which is the moment to write and to send.
+/// Adding an item to an idle queue starts a drain, on the same thread or on the scheduler. It also takes the items that arrive meanwhile.
+/// So everything in the queue runs exclusively, and the node needs no locks. Rx's <c>Merge</c> would block each source during a step, and
+/// <c>ObserveOn</c> does not tell when no more inputs wait, which is the moment to write and to send.
 /// </remarks>
 /// <param name="scheduler">Drains the queue, unless the thread that brings an input does so.</param>
 internal sealed class InputQueue(IScheduler scheduler)
@@ -32,10 +32,10 @@ internal sealed class InputQueue(IScheduler scheduler)
     /// <summary>How long a batch may last while more inputs wait. The scheduler then runs the next one.</summary>
     public TimeSpan TimeSlice { get; init; } = TimeSpan.FromMicroseconds(200);
 
-    /// <summary>Called before the scheduler gets a batch. A simulation draws here what real threads would do.</summary>
+    /// <summary>Returns the delay and the size of the next scheduled batch. A simulation chooses them to imitate real threads.</summary>
     public Func<BatchPlan> PlanBatch { get; init; } = static () => BatchPlan.Immediate;
 
-    /// <summary>Whether a batch goes on although no input waits. The replay of a simulation brings the inputs of a batch singly.</summary>
+    /// <summary>Whether a batch stays open although the queue is empty. The replay of a simulation adds one input at a time.</summary>
     public Func<bool> ExpectsMore { get; init; } = static () => false;
 
     /// <summary>Emits when no more inputs wait, or the time slice is over. Queued writes then start, and messages are sent.</summary>
@@ -68,7 +68,7 @@ internal sealed class InputQueue(IScheduler scheduler)
     public Task Close()
     {
         isClosed = true;
-        Enqueue(new Item.End());
+        Enqueue(new Item.Closed());
         return closeCompletion.Task;
     }
 
@@ -140,7 +140,7 @@ internal sealed class InputQueue(IScheduler scheduler)
                 case Item.Work(var action): if (!isClosed) action(); break;
                 case Item.EndOfBatch: if (!isClosed) batchCompleted.OnNext(Unit.Default); break;
                 case Item.Failure(var failure): Halt(failure); break;
-                case Item.End: closeCompletion.TrySetResult(); break;
+                case Item.Closed: closeCompletion.TrySetResult(); break;
                 default: throw Unreachable.Case(item);
             }
         }
@@ -214,8 +214,8 @@ internal sealed class InputQueue(IScheduler scheduler)
             public static readonly EndOfBatch Instance = new();
         }
 
-        /// <summary>Follows the last item that has had an effect.</summary>
-        public sealed record End : Item;
+        /// <summary>Completes the task of <see cref="Close"/>, after all earlier items.</summary>
+        public sealed record Closed : Item;
     }
 }
 

@@ -83,8 +83,11 @@ internal sealed class NodeRuntime : IDisposable
     public void Report(Input input) => reports.OnNext(input);
 
     /// <summary>Creates the recorder for these states, before <see cref="Start"/>; null if replays are not checked.</summary>
-    public DigestRecorder? CreateDigestRecorder(Replica replica) =>
+    public DigestRecorder? AttachDigestRecorder(Replica replica)
+    {
         digests = Options.Protocol.CheckReplay ? new(replica, Threads.StateMachine, Threads.Snapshots, Report) : null;
+        return digests;
+    }
 
     /// <summary>Starts the node with its state machines. Without any, it needs no monitor.</summary>
     public void Start(StateMachineWorker stateMachine, StateMachineMonitor? monitor)

@@ -82,7 +82,8 @@ public static class RaftPipeline
     private static IObservable<Transition> ScanFrom(
         this IObservable<Input> inputs, ref Transition seed, Func<Transition, Input, Transition> next)
     {
-        (var first, seed) = (seed, default);
+        var first = seed;
+        seed = default;
         return Observable.Create<Transition>(steps =>
         {
             steps.OnNext(first);

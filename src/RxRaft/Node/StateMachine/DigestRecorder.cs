@@ -36,7 +36,7 @@ internal sealed class DigestRecorder(Replica replica, IScheduler scheduler, ISch
         RequestDigest(skipsPause: false);
     }
 
-    /// <summary>Puts off the next digest, after the restore of a snapshot that has taken this time.</summary>
+    /// <summary>Delays the next digest after a snapshot is restored. The longer the restore took, the longer the delay.</summary>
     public void OnRestored(TimeSpan duration) => worker.Pause(RestorePause.After(duration));
 
     /// <summary>Completes when the commands so far are in a reported digest; never if the node stops before. Thread-safe.</summary>

@@ -51,7 +51,7 @@ internal sealed class StateMachineWorker(
             runningSnapshots, dryRuns, digests, Disposable.Create(() => replica.End(reason: null)));
     });
 
-    /// <summary>The algorithm counts a read only until it is confirmed, but it waits longest here if the state machine is slow.</summary>
+    /// <summary>Queues a work item, but rejects reads if too many wait. The algorithm's own limit does not count confirmed reads.</summary>
     private void Admit(StateMachineWorkItem item, Subject<StateMachineWorkItem> queue)
     {
         if (item is StateMachineWorkItem.Read(var reads))
