@@ -19,6 +19,7 @@ public sealed class ScanExample
         // begin-snippet: readme
         Observable.Merge(messages, ticks, requests, results)
             .Scan(boot, (last, input) => Raft.Step(last.State, input))      // pure: no clock, I/O or locks
+            .StartWith(boot)
             .SelectMany(step => step.Effects)                               // write, send, apply
             .SelectMany(Perform)
             .Subscribe(results);

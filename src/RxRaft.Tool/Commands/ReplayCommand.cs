@@ -16,7 +16,7 @@ internal static class ReplayCommand
             new Option<string[]>("--diff")
             {
                 HelpName = "step step",
-                Description = "Show only what has changed between two steps.",
+                Description = "Show only what has changed between two steps since the last start.",
                 Arity = new(1, 2),
                 AllowMultipleArgumentsPerToken = true,
             },

@@ -87,5 +87,6 @@ internal sealed class ReplayPrinter(ReplayOptions options, Action<string, ulong,
     }
 
     private string DescribeMissingStep(ulong step) =>
-        $"--diff: the journal has no state after step {step}; it has those after {steps.First} to {steps.Last}";
+        $"--diff: the journal has no state after step {step}; it has those after {steps.First} to {steps.Last}. "
+        + "Each start of the node numbers its steps from 0, and only the last start counts. For an earlier start, pass its file";
 }
