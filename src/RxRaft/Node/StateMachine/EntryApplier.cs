@@ -18,6 +18,7 @@ internal sealed class EntryApplier<TState>(
     string machineName = StateMachineLevel.Main) : IEntryApplier
 {
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
+    private readonly EarlyUseCheck<TState> earlyUse = new(stateMachine);
     private readonly Random random = new(Seed: 1);
     private ReplicatedStateBuilder<TState, RaftResult> replicatedState =
         new(ReplicatedState.CreateInitial(stateMachine)) { MachineName = machineName };
@@ -203,6 +204,7 @@ internal sealed class EntryApplier<TState>(
 
     private void ReportFailure(LogEntry entry, Exception exception)
     {
+        earlyUse.OnFailure(exception, State, ((Payload.Command)entry.Payload).Bytes, replicatedState.Context);
         if (failureLimit.Count(clock.Now) is not { } omittedCount) return;
         failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception, omittedCount));
     }

@@ -84,8 +84,22 @@ public sealed class ContractCheckTests
     {
         cluster.Start(Audit((state, value) => new(value, state.Audit!.Add("set"))));
 
-        Assert.Matches("differs from the one recorded.*without a feature level", cluster.FindAlarm(AlarmKind.ApplyStopped));
+        Assert.Matches("comes before UpgradeState.*context.FeatureLevel", cluster.FindAlarm(AlarmKind.ApplyStopped));
         Assert.Equal(7, cluster.Start(OldProgram).LatestState.State.Value);
+    }
+
+    /// <remarks>The replay check cannot find this: it compares the state only at the last stored digest.</remarks>
+    [Fact]
+    public void Early_use_in_the_last_command_before_a_crash_does_not_lose_that_command()
+    {
+        var lastCommand = cluster.Start(OldProgram).ProposeAsync(9);
+        cluster.Run(seconds: 0.01);
+        Assert.True(lastCommand.IsCompletedSuccessfully);
+
+        cluster.Start(Audit((state, value) => new(value, value == 9 ? state.Audit!.Add("set") : state.Audit)));
+
+        Assert.Contains("comes before UpgradeState", cluster.FindAlarm(AlarmKind.ApplyStopped), StringComparison.Ordinal);
+        Assert.Equal(9, cluster.Start(OldProgram).LatestState.State.Value);
     }
 
     [Fact]
