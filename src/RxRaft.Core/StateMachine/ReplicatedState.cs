@@ -266,7 +266,8 @@ internal static class ReplicatedState
         }
         catch (Exception failure) when (failure is not InvariantViolationException && !LocalFailures.IsLocal(failure))
         {
-            return new RequestOutcome<TResult>.Failed(failure.GetType().ToString(), Shorten(failure.Message)) { Exception = failure };
+            var message = Shorten(failure.Message ?? "");       // an override may return null
+            return new RequestOutcome<TResult>.Failed(failure.GetType().ToString(), message) { Exception = failure };
         }
     }
 

@@ -208,7 +208,7 @@ internal sealed class NodeRuntime : IDisposable
     {
         if (Options.Host?.LogObserverFailure is { } log) log(stream, failure);
         else ObserverGuard.WriteToStandardError($"{stream} at {Options.Id}", failure);
-        Report(new Input.ObserverFailed(stream, failure.ToString()));
+        Report(new Input.ObserverFailed(stream, $"{failure}"));
     }
 
     private RunLog CreateErrorLog(string work) => new(Started: (_, _) => { }, Ended: _ => { }, Failed: (failure, isStopping) =>

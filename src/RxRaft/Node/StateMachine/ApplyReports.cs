@@ -43,7 +43,7 @@ internal static class ApplyReports
         : LocalFailures.IsLocal(failure) ? "Remove the cause and restart it"
         : "Restart it with a matching version of the program";
 
-    public static string Describe(Exception failure) => $"{failure.GetType().Name}: {CommandText.ToOneLine(failure.Message)}";
+    public static string Describe(Exception failure) => $"{failure.GetType().Name}: {CommandText.ToOneLine(failure.Message ?? "")}";
 
     private static string DescribeCommand<TCommand>(ISerializer<TCommand> serializer, LogEntry entry) =>
         entry.Payload is Payload.Command command ? $" (command: {CommandText.Format(serializer, command.Bytes)})" : "";

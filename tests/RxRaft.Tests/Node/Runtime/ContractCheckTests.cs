@@ -103,6 +103,16 @@ public sealed class ContractCheckTests
     }
 
     [Fact]
+    public void Exception_without_a_message_fails_only_its_command()
+    {
+        var node = cluster.Start(
+            new DelegateStateMachine<Old, int>(() => new(0), (_, value) => value < 0 ? throw new SilentException() : new(value)));
+
+        Assert.Throws<CommandFailedException>(() => cluster.Await(node.ProposeAsync(-1)));
+        Assert.Null(cluster.FindAlarm(AlarmKind.ApplyStopped));
+    }
+
+    [Fact]
     public void Command_that_fails_with_any_state_does_not_stop_an_upgrade()
     {
         static Old Apply(Old state, int value) => value < 0 ? throw new ArgumentNullException(nameof(value)) : new(value);
@@ -134,6 +144,11 @@ public sealed class ContractCheckTests
         Assert.Throws<ContractMismatchException>(() => cluster.StartAll(program)).Message;
 
     private string GetCode(RaftStateMachine program) => Regex.Match(GetRefusal(program), @"AcceptContract=(\w+)").Groups[1].Value;
+
+    private sealed class SilentException : Exception
+    {
+        public override string Message => null!;
+    }
 
     private sealed record Old(int Value);
 
