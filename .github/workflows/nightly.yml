@@ -42,6 +42,6 @@ jobs:
             artifacts/mutants
             artifacts/nightly
             artifacts/swarm
-            src/docs/internals/verification.md
+            tests/verification/README.md
             tests/verification/RxRaft.Verification/Defects/results.tsv
           retention-days: 30

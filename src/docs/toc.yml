@@ -8,7 +8,5 @@
   href: operations/
 - name: Reference
   href: reference/
-- name: Internals
-  href: internals/
 - name: Playground
   href: playground/index.md

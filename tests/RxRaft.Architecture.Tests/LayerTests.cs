@@ -9,7 +9,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace RxRaft.Architecture;
 
-/// <summary>A folder names only folders to its left, in the order that architecture.md gives for its parent.</summary>
+/// <summary>A folder names only folders to its left, in the order that ARCHITECTURE.md gives for its parent.</summary>
 /// <remarks>The compiler says what each name means. Comments may refer to anything.</remarks>
 public sealed class LayerTests
 {
@@ -102,7 +102,7 @@ public sealed class LayerTests
     /// <summary>Reads a line such as <c>RxRaft.Core/  Primitives &lt; State</c>, which may continue in the next lines.</summary>
     private static List<string> GetLayers(string root)
     {
-        var page = Repository.Read("src/docs/internals/architecture.md");
+        var page = Repository.Read("src/ARCHITECTURE.md");
         var order = Regex.Match(page, $@"^{Regex.Escape(root)}/ +(\S+(\s+< \S+)+)", RegexOptions.Multiline);
         return [.. order.Groups[1].Value.Split('<', StringSplitOptions.TrimEntries)];
     }

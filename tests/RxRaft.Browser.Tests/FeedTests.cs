@@ -82,7 +82,7 @@ public sealed class FeedTests(PublishedSite site) : IDisposable
 
     private static string ReadSnippet()
     {
-        var page = File.ReadAllText(Path.Combine(SourceTree.Root, "src/docs/guides/feed.md"));
+        var page = File.ReadAllText(Path.Combine(SourceTree.Root, "src/docs/guides/change-feed.md"));
         return Regex.Match(page, @"```js\s(.*?)```", RegexOptions.Singleline).Groups[1].Value;
     }
 

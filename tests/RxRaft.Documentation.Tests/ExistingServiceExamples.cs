@@ -6,7 +6,7 @@ using RxRaft.DistributedLock;
 
 namespace RxRaft.Documentation;
 
-/// <summary>guides/existing-services.md: a service without any setting, as on a developer's machine.</summary>
+/// <summary>guides/singleton-services.md: a service without any setting, as on a developer's machine.</summary>
 public sealed class ExistingServiceExamples
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);

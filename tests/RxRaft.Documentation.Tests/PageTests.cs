@@ -88,7 +88,7 @@ public sealed class PageTests
     [Fact]
     public void Every_test_in_the_list_of_safeguards_is_in_its_linked_file()
     {
-        var page  = Manual.Single(page => page.Path == "src/docs/internals/safeguards.md");
+        var page  = Page.All.Single(page => page.Path == "tests/safeguards.md");
         var links = Regex.Matches(page.Text, @"\[`(\w+)`\]\(([^)]+\.cs)\)");
 
         Assert.NotEmpty(links);
@@ -105,7 +105,7 @@ public sealed class PageTests
     {
         var script = File.ReadAllText(Path.Combine(Page.Root, ".ci", "nightly"));
         var platforms = Find(script, "^for platform in (.*?);").Single().Split(' ').Select(name => $"platform-{name}");
-        var table = Manual.Single(page => page.Path == "src/docs/internals/verification.md").Text.Split("<!--")[1];
+        var table = Page.All.Single(page => page.Path == "tests/verification/README.md").Text.Split("<!--")[1];
 
         Assert.Equal(platforms.Concat(Find(script, @"^(?:run|check) (\S+)")), Find(table, @"^\| `(.+?)`"));
 

@@ -95,7 +95,7 @@ public sealed class SwarmExamples(ITestOutputHelper output)
     private static void AssertGuideHasSameForm(string text, string pattern)
     {
         Assert.Matches(pattern, text.ReplaceLineEndings("\n"));
-        Assert.Matches(pattern, Page.All.Single(page => page.Path == "src/docs/guides/swarm.md").Text);
+        Assert.Matches(pattern, Page.All.Single(page => page.Path == "src/docs/guides/fault-injection.md").Text);
     }
 
     private void Configure(Swarm swarm, Database database) => swarm

@@ -1,4 +1,4 @@
-// guides/existing-services.md: the hosted services of Rebus and Wolverine. .ci/libraries builds this program against the packed packages.
+// guides/singleton-services.md: the hosted services of Rebus and Wolverine. .ci/libraries builds this program against the packed packages.
 // It is a voter, a sender of messages, or a replica that writes its process id to a file for each message.
 using Rebus.Bus;
 using Rebus.Config;

@@ -9,7 +9,7 @@ namespace RxRaft.Benchmarks;
 /// <summary>Measures all that is published, and writes it to the benchmark page.</summary>
 internal static class PublishedFigures
 {
-    private const string Folder = "src/docs/internals", Page = $"{Folder}/benchmarks.md";
+    private const string Folder = "tests/benchmarks", Page = $"{Folder}/README.md";
 
     /// <summary>Each is printed by the benchmark with its name, except that <c>growth</c> prints three.</summary>
     private static readonly string[] Sections =

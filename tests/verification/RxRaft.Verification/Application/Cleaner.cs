@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Verification.Application;
 
-/// <summary>Leader work, as in guides/leader-work.md.</summary>
+/// <summary>Leader work, as in guides/leader-election.md.</summary>
 internal sealed class Cleaner(Shop shop, IServiceProvider services, WorkContext context, Cleaner.Attempts attempts) : BackgroundService
 {
     private const string Resource = "the cleanup";

@@ -56,7 +56,7 @@ internal sealed class DefectRun(DefectsOptions options, string repository, Resul
     /// <remarks>As in <c>.ci/nightly</c>, the files with earlier results do not make the commit dirty.</remarks>
     private string FindCommit()
     {
-        var changes = RunGit("status", "--porcelain", "--", ":!*/verification.md", ":!*/results.tsv");
+        var changes = RunGit("status", "--porcelain", "--", ":!tests/verification/README.md", ":!*/results.tsv");
         return RunGit("describe", "--always") + (changes is "" ? "" : "-dirty");
     }
 

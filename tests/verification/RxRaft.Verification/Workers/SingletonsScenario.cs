@@ -8,7 +8,7 @@ namespace RxRaft.Verification.Workers;
 
 /// <summary>Plays the supervisor and the operator of three replicas with singleton services that start once.</summary>
 /// <param name="replicas">Four, because a rollout starts a new one before it stops an old one.</param>
-/// <remarks>The limits come from guides/existing-services.md, and all options of RxRaft have their defaults.</remarks>
+/// <remarks>The limits come from guides/singleton-services.md, and all options of RxRaft have their defaults.</remarks>
 internal sealed class SingletonsScenario(
     ServiceNode[] voters, ServiceNode[] replicas, Firewall firewall, RecordServer server, bool canRestart)
     : ServiceScenario([.. voters, .. replicas], maxWait: TimeSpan.FromMinutes(1))
