@@ -45,6 +45,7 @@ internal sealed record LocalProcesses(string Data, int Port, string? Certificate
         .. Replicas.Select(peer => $"--Raft:Peers:{peer}={GetRaftAddress(peer)}"),
         "--Logging:LogLevel:Default=Warning", "--Logging:Console:FormatterName=simple",
         "--Logging:Console:FormatterOptions:SingleLine=true",
+        "--Logging:LogLevel:Microsoft.AspNetCore.DataProtection=Error",     // it warns that Blazor's keys are stored unencrypted
         .. GetTls($"node-{id}") is { } tls ? GetTlsSettings(tls) : [],
     ];
 

@@ -25,6 +25,8 @@ internal static class OrderService
         var raft = builder.Services.AddShop<MailSender>(builder.Configuration);
         if (builder.Configuration.GetSection("Raft:Tls").Exists()) raft.AddOperatorServer();
         builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("RxRaft").AddPrometheusExporter());
+        builder.Services.AddRazorComponents().AddInteractiveServerComponents();
+        builder.WebHost.UseStaticWebAssets();       // finds Blazor's script outside Development, although the sample is not published
 
         // Only for a demo on this machine. The sample RxRaft.Samples.FeatureFlags shows how to authenticate operators.
         var allowsOperators = builder.Configuration.GetValue<bool>("AllowOperators");
@@ -33,10 +35,13 @@ internal static class OrderService
 
         var app = builder.Build();
         app.UseRaftProblems();
+        app.UseAntiforgery();
         app.MapPrometheusScrapingEndpoint();
         app.MapRaft(new() { OperatorPolicy = allowsOperators ? "local" : null });
         app.MapRaftFeed<Book>("/events", reset: (book, _) => book.Orders.Values, applied: (item, _) => Shop.FindChanged(item.Result));
 
+        app.MapStaticAssets();
+        app.MapRazorComponents<App>().AddInteractiveServerRenderMode();
         app.MapGet("/", () => Results.Stream(typeof(Shop).Assembly.GetManifestResourceStream("Page.html")!, "text/html"));
         app.MapGet("/orders", async (IRaftClient<Book> shop) => (await shop.ReadStateAsync()).Orders.Values);
         app.MapPut("/orders/{id}", PlaceAsync);

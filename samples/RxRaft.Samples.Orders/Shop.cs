@@ -91,6 +91,9 @@ internal sealed class Shop : RaftStateMachine<Book>
     /// <summary>For <c>rxraft query order ID</c>. Null if there is no such order.</summary>
     public static readonly RaftQuery<Book, Guid, Order?> OrderById = new("order", (book, id) => book.Orders.GetValueOrDefault(id));
 
+    /// <summary>For the Blazor page.</summary>
+    public static readonly RaftQuery<Book, int> UnpaidCount = new("unpaid-count", book => book.Unpaid.Count);
+
     public override Book InitialState => new(ImmutableDictionary<Guid, Order>.Empty, [], new("mail"));
 
     /// <summary>Returns the order that a command has changed; null if it has changed none.</summary>
