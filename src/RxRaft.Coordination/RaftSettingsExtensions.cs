@@ -26,6 +26,9 @@ public static class RaftSettingsExtensions
     /// that; its check <c>raft-settings</c>, with the tag <c>ready</c>, is then degraded, as it is during an outage. A starting process
     /// takes the current values, or fails if its options reject them. Listeners run outside the node, one change at a time. With
     /// <c>RaftSettings:Ignore=true</c> in its local configuration, a process takes no settings from the cluster.
+    /// The cluster always refuses the sections <c>AllowedHosts</c>, <c>Authentication</c>, <c>ForwardedHeaders_Enabled</c>,
+    /// <c>Http_Ports</c>, <c>Https_Port</c>, <c>Https_Ports</c>, <c>Kestrel</c>, <c>Raft</c>, <c>RaftClient</c>, <c>RaftSettings</c> and
+    /// <c>Urls</c>, and everything in <c>Logging</c> except the levels.
     /// <para>
     /// It replaces the default <see cref="IOptionsFactory{TOptions}"/>, so that options see whole changes, and the default
     /// <see cref="IOptionsMonitor{TOptions}"/>, so that a reload of the settings never makes options throw. It also replaces the default

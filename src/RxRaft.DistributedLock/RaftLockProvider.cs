@@ -6,7 +6,10 @@ using RxRaft.Coordination;
 namespace RxRaft.DistributedLock;
 
 /// <summary>Creates the locks, reader-writer locks and semaphores of a cluster. It is thread-safe: use one for the process.</summary>
-/// <remarks>In a host, inject it after <c>AddLocks</c>. Any text is a name. Names are compared ordinally.</remarks>
+/// <remarks>
+/// In a host, inject it after <c>AddLocks</c>. Any text is a name. Names are compared ordinally.
+/// A cluster has at most 100,000 holders and waiters, and 10,000 leases. All locks of a process share one lease.
+/// </remarks>
 public sealed class RaftLockProvider
     : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider, IDisposable, IAsyncDisposable
 {

@@ -39,6 +39,7 @@ public sealed class FeedTests(PublishedSite site) : IDisposable
             () => {
               const output = document.body.appendChild(document.createElement("output"));
               const showBalance = data => output.append(`${data.item ?? "reset"};`);
+              const addToBalance = showBalance;
               {{ReadSnippet()}}
             }
             """);

@@ -12,7 +12,6 @@ public sealed class ClientSimulationExamples
 {
     private readonly IConfiguration section = new ConfigurationBuilder().Build();
 
-    // begin-snippet: testing-clients
     [Fact]
     public void Worker_continues_after_its_isolation()
     {
@@ -42,7 +41,6 @@ public sealed class ClientSimulationExamples
                 receipts.Add(await bank.ProposeAsync(new Deposit("ada", 100), stoppingToken));
         }
     }
-    // end-snippet
 
     // begin-snippet: locks-test-holder-in-virtual-time
     [Fact]

@@ -3,7 +3,6 @@ using RxRaft.Hosting;
 
 namespace Examples;
 
-// begin-snippet: outbox-example
 public sealed record Mail(string To, string Text);
 
 public sealed record Members(int Count, Outbox<Mail> Unsent);
@@ -35,4 +34,15 @@ public sealed class MailSender(MailServer server) : IOutboxHandler<Mail>
     public Task HandleAsync(OutboxItem<Mail> item, WorkContext context, CancellationToken cancellationToken) =>
         server.SendAsync(item.Value, idempotencyKey: item.Key, cancellationToken);
 }
-// end-snippet
+
+public sealed class MailServer
+{
+    public Dictionary<string, Mail> Received { get; } = [];
+
+    public Task SendAsync(Mail mail, string idempotencyKey, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        Received.TryAdd(idempotencyKey, mail);
+        return Task.CompletedTask;
+    }
+}

@@ -31,7 +31,6 @@ public sealed class Ledger : RaftStateMachine<Accounts>
 
 public sealed class ComposingExamples : ReactiveTest, IDisposable
 {
-    // begin-snippet: composing-test-class
     private readonly TestScheduler scheduler = new();
     private readonly SimulatedCluster cluster;
     private readonly IRaftClient<Accounts> ledger;
@@ -54,49 +53,41 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         cluster.RunFor(TimeSpan.FromSeconds(10));
         return observer.Messages.Select(one => new Recorded<Notification<T>>(one.Time / TimeSpan.TicksPerSecond, one.Value));
     }
-    // end-snippet
 
     [Fact]
     public void View_shows_one_state()
     {
-        // begin-snippet: composing-several-queries-one-state
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
         var both = ledger.Observe(Ledger.Balance.For("ada"), Ledger.Balance.For("bob"));
 
         Run(both).AssertEqual(OnNext(1, (100, 0)), OnNext(3, (70, 30)));
-        // end-snippet
     }
 
     [Fact]
     public void List_of_arguments_keeps_its_total()
     {
-        // begin-snippet: composing-several-queries-one-state-2
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
         var total = ledger.Observe(Ledger.Balance.ForEach("ada", "bob")).Select(balances => balances.Sum());
 
         Run(total).AssertEqual(OnNext(1, 100), OnNext(3, 100));
-        // end-snippet
     }
 
     [Fact]
     public void CombineLatest_mixes_states()
     {
-        // begin-snippet: composing-combinelatest-mixes-states
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
         var total = ledger.Observe(Ledger.Balance.For("ada"))
             .CombineLatest(ledger.Observe(Ledger.Balance.For("bob")), (ada, bob) => ada + bob);
 
         Run(total).AssertEqual(OnNext(1, 100), OnNext(3, 70), OnNext(3, 100));      // no state has ever had 70
-        // end-snippet
     }
 
     [Fact]
     public void Timeout_and_Retry_apply_a_command_once()
     {
-        // begin-snippet: composing-commands-and-reads
         At(1, () => cluster.Network.IsolateNode(cluster.Nodes[0]));
         At(5, cluster.Network.HealAll);
 
@@ -106,13 +97,11 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
             .SelectMany(_ => ledger.Read(Ledger.Balance.For("bob")));
 
         Run(balance).AssertEqual(OnNext(5, 30), OnCompleted<int>(5));
-        // end-snippet
     }
 
     [Fact]
     public void Wait_ends_when_the_own_command_is_shown()
     {
-        // begin-snippet: composing-read-your-own-writes
         var shown = 0;
         var balance = ledger.Observe(Ledger.Balance.For("bob"));
         using var display = balance.Subscribe(value => shown = value);
@@ -125,37 +114,31 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
             from left in ledger.Propose(new Transfer("ada", "bob", amount))
             from current in balance.WaitUntilCurrent()
             select shown;
-        // end-snippet
     }
 
     [Fact]
     public void Retry_waits_for_an_account()
     {
-        // begin-snippet: composing-what-happens-on-failure
         At(3, () => ledger.Propose(new Transfer("ada", "eve", 5)).Subscribe());
 
         var balance = ledger.Observe(Ledger.Balance.For("eve")).Retry();        // the query throws until the account exists
 
         Run(balance).AssertEqual(OnNext(3, 5));
-        // end-snippet
     }
 
     [Fact]
     public void Index_is_there_on_request()
     {
-        // begin-snippet: composing-defaults
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
         var texts = ledger.Observe(Ledger.Balance.For("bob")).WithIndex().Select(latest => $"{latest.Value} at {latest.Index.Value}");
 
         Run(texts).AssertEqual(OnNext(1, "0 at 1"), OnNext(3, "30 at 3"));
-        // end-snippet
     }
 
     [Fact]
     public void Subscriber_that_throws_ends_a_shared_subscription()
     {
-        // begin-snippet: composing-shared-subscription-shares-its-failure
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
         At(5, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
@@ -163,7 +146,6 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         At(2, () => shared.Skip(1).Subscribe(_ => throw new FormatException()));
 
         Run(shared).AssertEqual(OnNext(1, 0), OnNext(3, 30));       // neither 60 nor an error
-        // end-snippet
     }
 
     [Fact]

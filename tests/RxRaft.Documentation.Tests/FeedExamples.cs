@@ -1,15 +1,15 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Reactive.Disposables;
+using System.Net.ServerSentEvents;
 using System.Reactive.Linq;
-using System.Reactive.Subjects;
 using System.Reactive.Threading.Tasks;
-using DynamicData;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft;
 
-namespace Examples;
+namespace Examples.Composing;
 
 public sealed class FeedExamples
 {
@@ -22,28 +22,21 @@ public sealed class FeedExamples
     {
         using var host = await StartAsync();
         await using var client = Connect();
-        var bank = host.Services.GetRequiredService<IRaftClient<Balances>>();
+        var ledger = host.Services.GetRequiredService<IRaftClient<Accounts>>();
 
         // begin-snippet: feed-example
-        using var subscription = bank.ObserveFeed().Subscribe(item => Console.WriteLine(item switch
+        using var subscription = ledger.ObserveFeed().Subscribe(item => Console.WriteLine(item switch
         {
-            FeedItem<Balances>.Reset reset => $"{reset.State.ByAccount.Count} accounts",
-            FeedItem<Balances>.Applied { Command: Deposit deposit, Result: long balance, WallClock: var time } =>
-                $"{time:T}: {deposit.Account} now has {balance}",
+            FeedItem<Accounts>.Reset reset => $"{reset.State.Balances.Count} accounts",
+            FeedItem<Accounts>.Applied { Command: Transfer transfer, Result: int left } => $"{transfer.From} has {left} left",
             _ => $"current at {item.Position}",
         }));
         // end-snippet
 
-        bank = client.GetClient<Balances>();
-
-        // begin-snippet: feed-filters-2
-        using var ada = bank.ObserveFeed(Bank.Account.For("ada")).Subscribe(Console.WriteLine);
-        // end-snippet
-
-        await bank.ProposeAsync(new Deposit("ada", 100));
-        await bank.ProposeAsync(new Deposit("bob", 5));
-        var first = await bank.ObserveFeed(Bank.Account.For("ada")).FirstAsync();
-        Assert.Equal([new("ada", 100)], Assert.IsType<FeedItem<Balances>.Reset>(first).State.ByAccount);
+        ledger = client.GetClient<Accounts>();
+        await ledger.ProposeAsync(new Transfer("ada", "bob", 30));
+        var first = await ledger.ObserveFeed(Ledger.Account.For("ada")).FirstAsync();
+        Assert.Equal([new("ada", 70)], Assert.IsType<FeedItem<Accounts>.Reset>(first).State.Balances);
     }
 
     [Fact]
@@ -54,17 +47,17 @@ public sealed class FeedExamples
         var connectionString = $"Data Source={directory.FullName}/bank.db;Pooling=false";
         using (var host = await StartAsync())
         {
-            await client.GetClient<Balances>().ProposeAsync(new Deposit("ada", 100));
-            await ProjectUntilAsync(client, "ada=100");
-            await client.GetClient<Balances>().ProposeAsync(new Deposit("bob", 5));
-            await ProjectUntilAsync(client, "ada=100,bob=5");
+            await client.GetClient<Accounts>().ProposeAsync(new Transfer("ada", "bob", 30));
+            await ProjectUntilAsync(client, "ada=70,bob=30");
+            await client.GetClient<Accounts>().ProposeAsync(new Transfer("bob", "eve", 5));
+            await ProjectUntilAsync(client, "ada=70,bob=25,eve=5");
             await host.StopAsync();
         }
 
         using var blank = await StartAsync();
         await using var restarted = Connect();
-        await restarted.GetClient<Balances>().ProposeAsync(new Deposit("eve", 1));
-        await ProjectUntilAsync(restarted, "eve=1");
+        await restarted.GetClient<Accounts>().ProposeAsync(new Transfer("ada", "bob", 1));
+        await ProjectUntilAsync(restarted, "ada=99,bob=1");
         directory.Delete(recursive: true);
 
         async Task ProjectUntilAsync(RaftClient source, string rows)
@@ -72,7 +65,7 @@ public sealed class FeedExamples
             await using var database = new SqliteConnection(connectionString);
             await database.OpenAsync();
             using var stopping = new CancellationTokenSource();
-            var projection = ProjectAsync(source.GetClient<Balances>(), database, stopping.Token);
+            var projection = ProjectAsync(source.GetClient<Accounts>(), database, stopping.Token);
             await Observable.Interval(TimeSpan.FromMilliseconds(10)).FirstAsync(_ => ReadRows() == rows).ToTask().WaitAsync(MaxWait);
             await stopping.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => projection);
@@ -82,110 +75,79 @@ public sealed class FeedExamples
         {
             using var reader = new SqliteConnection(connectionString);
             reader.Open();
-            using var query = new SqliteCommand("SELECT group_concat(account || '=' || balance ORDER BY account) FROM balances", reader);
+            using var query = new SqliteCommand("SELECT group_concat(name || '=' || balance ORDER BY name) FROM balances", reader);
             return query.ExecuteScalar() as string;
         }
     }
 
     [Fact]
-    public async Task Reset_replaces_the_content_of_a_cache_in_one_change_set()
+    public async Task Browser_gets_the_balance_of_one_account_and_continues_after_its_last_event()
     {
-        await using var client = Connect();
-        using var host = await StartAsync();
-        await client.GetClient<Balances>().ProposeAsync(new Deposit("ada", 100));
+        var builder = WebApplication.CreateSlimBuilder(["--environment=Development", "--urls=http://127.0.0.1:0"]);
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Ledger());
+        await using var app = builder.Build();
 
-        using var clients = new BehaviorSubject<RaftClient>(client);
-        var feed = clients.Select(current => current.GetClient<Balances>().ObserveFeed()).Switch();
-        using var balances = ToChangeSets(feed).AsObservableCache();
-        await balances.Connect().FirstAsync().ToTask().WaitAsync(MaxWait);
-        var next = balances.Connect().Skip(1).FirstAsync().ToTask();
-        await host.StopAsync();
-        await using var restarted = Connect();
-        clients.OnNext(restarted);
-        using var blank = await StartAsync();
+        // begin-snippet: feed-feed-in-browser
+        app.MapRaftFeed<Accounts>("/accounts/{name}/events",
+            reset: (accounts, http) => accounts.Balances.GetValueOrDefault($"{http.GetRouteValue("name")}"),
+            applied: (item, http) => item.Command is Transfer transfer ? GetChange(transfer, $"{http.GetRouteValue("name")}") : null);
 
-        var removal = Assert.Single(await next.WaitAsync(MaxWait));
-        Assert.Equal((ChangeReason.Remove, "ada"), (removal.Reason, removal.Key));
-    }
-
-    [Fact]
-    public void Rows_that_swap_their_groups_across_a_reset_are_both_kept()
-    {
-        using var feed = new Subject<FeedItem<Balances>>();
-        using var groups = ToChangeSets(feed).Group(account => account.Value).AsObservableCache();
-
-        Reset(ada: 1, bob: 2);
-        Reset(ada: 2, bob: 1);
-
-        Assert.Equal(["1 bob", "2 ada"], groups.Items.SelectMany(group => group.Cache.Keys.Select(name => $"{group.Key} {name}")).Order());
-
-        void Reset(long ada, long bob) =>
-            feed.OnNext(new FeedItem<Balances>.Reset { State = new(new Bank().InitialState.ByAccount.Add("ada", ada).Add("bob", bob)) });
-    }
-
-    [Fact]
-    public async Task Observer_of_the_change_sets_that_throws_stops_no_other()
-    {
-        await using var client = Connect();
-        using var host = await StartAsync();
-        var balances = ToChangeSets(client.GetClient<Balances>().ObserveFeed());
-        var unsubscribed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var faulty = balances.Finally(unsubscribed.SetResult).Subscribe(_ => throw new InvalidOperationException("a bug in a view"));
-        var healthy = balances.WatchValue("bob").FirstAsync().ToTask();
-
-        await client.GetClient<Balances>().ProposeAsync(new Deposit("ada", 100));
-        await unsubscribed.Task.WaitAsync(MaxWait);
-        await client.GetClient<Balances>().ProposeAsync(new Deposit("bob", 5));
-
-        Assert.Equal(5, (await healthy.WaitAsync(MaxWait)).Value);
-    }
-
-    private static IObservable<IChangeSet<KeyValuePair<string, long>, string>> ToChangeSets(IObservable<FeedItem<Balances>> feed)
-    {
-        // begin-snippet: feed-dynamicdata-cache
-        var balances = Observable.Create<IChangeSet<KeyValuePair<string, long>, string>>(observer =>
+        static int? GetChange(Transfer transfer, string name) => (transfer.From == name, transfer.To == name) switch
         {
-            var cache = new SourceCache<KeyValuePair<string, long>, string>(account => account.Key);
-            var output = cache.Connect().Subscribe(observer);
-            var input = feed.Subscribe(item =>
-            {
-                if (item is FeedItem<Balances>.Reset reset)
-                    cache.EditDiff(reset.State.ByAccount, (old, current) => old.Value == current.Value);
-                if (item is FeedItem<Balances>.Applied { Command: Deposit deposit, Result: long balance })
-                    cache.AddOrUpdate(KeyValuePair.Create(deposit.Account, balance));
-            }, observer.OnError, observer.OnCompleted);
-            return new CompositeDisposable(input, output, cache);
-        });
+            (true, false) => -transfer.Amount,
+            (false, true) => transfer.Amount,
+            _ => null,
+        };
         // end-snippet
 
-        return balances;
+        await app.StartAsync();
+        var ledger = app.Services.GetRequiredService<IRaftClient<Accounts>>();
+        await ledger.ProposeAsync(new Transfer("ada", "bob", 30));
+        var reset = await ReadFirstEvent(lastId: null);
+        await ledger.ProposeAsync(new Transfer("bob", "eve", 20));
+        await ledger.ProposeAsync(new Transfer("ada", "eve", 5));
+        var next = await ReadFirstEvent(reset.EventId);
+
+        Assert.Equal([("reset", "70"), ("applied", "-5")], [(reset.EventType, reset.Data), (next.EventType, next.Data)]);
+
+        async Task<SseItem<string>> ReadFirstEvent(string? lastId)
+        {
+            using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 });
+            if (lastId is not null) client.DefaultRequestHeaders.Add("Last-Event-ID", lastId);
+            await using var events = await client.GetStreamAsync($"{app.Urls.Single()}/accounts/ada/events");
+            return await SseParser.Create(events).EnumerateAsync().FirstAsync();
+        }
     }
 
     [SuppressMessage("Security", "CA2100", Justification = "All statements are constants.")]
-    private static async Task ProjectAsync(IRaftClient<Balances> bank, SqliteConnection database, CancellationToken stopping)
+    private static async Task ProjectAsync(IRaftClient<Accounts> ledger, SqliteConnection database, CancellationToken stopping)
     {
         // begin-snippet: feed-table-in-database
-        Run("CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance INTEGER)");
+        Run("CREATE TABLE IF NOT EXISTS balances (name TEXT PRIMARY KEY, balance INTEGER)");
         Run("CREATE TABLE IF NOT EXISTS feed (id INTEGER PRIMARY KEY, position TEXT)");
         FeedPosition? after = Run("SELECT position FROM feed") is string text ? FeedPosition.Parse(text) : null;
 
-        await foreach (var item in bank.ReadFeedAsync(after, cancellationToken: stopping))
+        await foreach (var item in ledger.ReadFeedAsync(after, cancellationToken: stopping))
         {
             using var transaction = database.BeginTransaction();
             switch (item)
             {
-                case FeedItem<Balances>.Reset reset:
+                case FeedItem<Accounts>.Reset reset:
                     Run("DELETE FROM balances");
-                    foreach (var (name, value) in reset.State.ByAccount) Run("INSERT INTO balances VALUES (@0, @1)", name, value);
+                    foreach (var (name, balance) in reset.State.Balances) Add(name, balance);
                     break;
-                case FeedItem<Balances>.Applied { Command: Deposit deposit, Result: long balance }:
-                    Run("REPLACE INTO balances VALUES (@0, @1)", deposit.Account, balance);
+                case FeedItem<Accounts>.Applied { Command: Transfer transfer }:
+                    Add(transfer.From, -transfer.Amount);
+                    Add(transfer.To, transfer.Amount);
                     break;
             }
 
             Run("REPLACE INTO feed VALUES (1, @0)", item.Position.ToString());
             transaction.Commit();
         }
+
+        void Add(string name, int amount) =>
+            Run("INSERT INTO balances VALUES (@0, @1) ON CONFLICT DO UPDATE SET balance = balance + @1", name, amount);
 
         object? Run(string sql, params object[] values)
         {
@@ -197,7 +159,7 @@ public sealed class FeedExamples
         // end-snippet
     }
 
-    private RaftClient Connect() => RaftClient.Connect(new() { Cluster = "bank", Addresses = [address] }, new Bank());
+    private RaftClient Connect() => RaftClient.Connect(new() { Cluster = "bank", Addresses = [address] }, new Ledger());
 
     private async Task<IHost> StartAsync()
     {
@@ -207,22 +169,22 @@ public sealed class FeedExamples
         });
         builder.Configuration["Raft:AllowInMemoryStorage"] = "true";
         builder.Configuration["Raft:MinElectionTimeout"] = "00:00:00.1";
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Bank()).ServeClients();
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Ledger()).ServeClients();
         var host = builder.Build();
         await host.StartAsync();
         return host;
     }
 
-    /// <summary>The bank of the examples, with a filter.</summary>
-    private sealed class Bank : RaftStateMachine<Balances>
+    /// <summary>The ledger of the README, with a filter.</summary>
+    private sealed class Ledger : RaftStateMachine<Accounts>
     {
         // begin-snippet: feed-filters
-        public static readonly FeedFilter<Balances, string> Account = new(
+        public static readonly FeedFilter<Accounts, string> Account = new(
             "account",
-            selectState: (balances, name) => new(balances.ByAccount.Clear().Add(name, balances.Of(name))),
-            includes: (command, _, name) => command is Deposit deposit && deposit.Account == name);
+            selectState: (accounts, name) => new(accounts.Balances.Clear().Add(name, accounts.Balances.GetValueOrDefault(name))),
+            keys: (command, _) => command is Transfer transfer ? [transfer.From, transfer.To] : []);
         // end-snippet
 
-        public override Balances InitialState => new Examples.Bank().InitialState;
+        public override Accounts InitialState => new Composing.Ledger().InitialState;
     }
 }

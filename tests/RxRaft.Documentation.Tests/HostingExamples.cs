@@ -1,7 +1,5 @@
-using System.Net.ServerSentEvents;
 using Examples.Composing;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft;
@@ -67,6 +65,10 @@ public sealed class HostingExamples
         app.MapRaft(new() { OperatorPolicy = "operators" });
         // end-snippet
 
+        // begin-snippet: endpoints-requests-that-cluster-cannot-serve
+        app.UseRaftProblems();
+        // end-snippet
+
         // begin-snippet: monitoring-dashboard
         app.MapRaftDashboard();       // the page /raft/dashboard
         // end-snippet
@@ -77,54 +79,6 @@ public sealed class HostingExamples
         Assert.Equal(200, (int)(await client.GetAsync("/raft")).StatusCode);
         Assert.Equal(200, (int)(await client.GetAsync("/raft/dashboard")).StatusCode);
         Assert.Equal(403, (int)(await client.GetAsync("/raft/backup")).StatusCode);
-    }
-
-    [Theory]
-    [InlineData("events")]
-    [InlineData("deposits")]
-    public async Task Browser_gets_the_balance_of_one_account_and_continues_after_its_last_event(string route)
-    {
-        var builder = WebApplication.CreateSlimBuilder([.. CreateArguments(), "--urls=http://127.0.0.1:0"]);
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Bank());
-        await using var app = builder.Build();
-
-        // begin-snippet: endpoints-requests-that-cluster-cannot-serve
-        app.UseRaftProblems();
-        // end-snippet
-
-        // begin-snippet: feed-feed-in-browser
-        app.MapRaftFeed<Balances>("/accounts/{name}/events",
-            reset: (balances, http) => balances.Of($"{http.GetRouteValue("name")}"),
-            applied: (item, http) =>
-                item.Command is Deposit deposit && deposit.Account == $"{http.GetRouteValue("name")}" ? item.Result : null);
-        // end-snippet
-
-        var bank = app.Services.GetRequiredService<IRaftClient<Balances>>();
-
-        // begin-snippet: feed-filters-4
-        app.MapRaftFeed<Balances>("/accounts/{name}/deposits",
-            read: (http, after, end) =>
-                bank.ReadFeedAsync(Bank.OwnAccount.For($"{http.GetRouteValue("name")}"), after, cancellationToken: end),
-            reset: (balances, _) => balances.ByAccount.Values.Single(),
-            applied: (item, _) => item.Result);
-        // end-snippet
-
-        await app.StartAsync();
-        await bank.ProposeAsync(new Deposit("ada", 1));
-        var reset = await ReadFirstEvent(lastId: null);
-        await bank.ProposeAsync(new Deposit("bob", 20));
-        await bank.ProposeAsync(new Deposit("ada", 300));
-        var next = await ReadFirstEvent(reset.EventId);
-
-        Assert.Equal([("reset", "1"), ("applied", "301")], [(reset.EventType, reset.Data), (next.EventType, next.Data)]);
-
-        async Task<SseItem<string>> ReadFirstEvent(string? lastId)
-        {
-            using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 });
-            if (lastId is not null) client.DefaultRequestHeaders.Add("Last-Event-ID", lastId);
-            await using var events = await client.GetStreamAsync($"{app.Urls.Single()}/accounts/ada/{route}");
-            return await SseParser.Create(events).EnumerateAsync().FirstAsync();
-        }
     }
 
     [Fact]
@@ -187,7 +141,6 @@ public sealed class HostingExamples
     }
     // end-snippet
 
-    // begin-snippet: hosting-example-2
     public sealed class Teller(IRaftClient<Balances> bank) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -197,7 +150,6 @@ public sealed class HostingExamples
             Console.WriteLine($"balance {balance} of {total}");
         }
     }
-    // end-snippet
 
     public sealed class Store
     {
@@ -210,21 +162,6 @@ public sealed class HostingExamples
             await using var registration = cancellationToken.Register(cancelled.SetResult);
             await cancelled.Task;
         }
-    }
-
-    /// <summary>The bank of the examples, with a filter.</summary>
-    private sealed class Bank : RaftStateMachine<Balances>
-    {
-        public static readonly RaftQuery<Balances, long> Total = Examples.Bank.Total;
-
-        // begin-snippet: feed-filters-3
-        public static readonly FeedFilter<Balances, string> OwnAccount = new(
-            "own-account",
-            selectState: (balances, name) => new(balances.ByAccount.Clear().Add(name, balances.Of(name))),
-            keys: (command, _) => command is Deposit deposit ? [deposit.Account] : []);
-        // end-snippet
-
-        public override Balances InitialState => new Examples.Bank().InitialState;
     }
 
     private sealed class Payday(IRaftClient<Accounts> ledger, TaskCompletionSource<long> balance) : BackgroundService

@@ -19,7 +19,7 @@ public sealed class NumberSerializer : ISerializer<long>
 }
 // end-snippet
 
-// begin-snippet: state-machines-other-formats
+// begin-snippet: serializers-other-formats-2
 [RaftCommand("reserve")]        // reserves a range of ids, and returns the first one
 public sealed record Reserve(uint Count) : ICommand<long, long>
 {

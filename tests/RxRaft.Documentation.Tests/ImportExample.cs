@@ -7,7 +7,6 @@ using RxRaft.Testing;
 
 namespace Examples;
 
-// begin-snippet: ordering-import-that-several-processes-share
 public sealed class Importer(RaftWorkers workers, IRaftClient<Stock> warehouse, DeliveryFiles files) : BackgroundService
 {
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
@@ -21,7 +20,6 @@ public sealed class Importer(RaftWorkers workers, IRaftClient<Stock> warehouse, 
             Console.WriteLine($"{name}: {inStock} in stock");
     }
 }
-// end-snippet
 
 public sealed class DeliveryFiles(TimeProvider time)
 {

@@ -32,7 +32,6 @@ public sealed class LongDeadlineExample
     }
     // end-snippet
 
-    // begin-snippet: testing-long-deadlines-domain
     public sealed record Account(Stage Stage, DateTimeOffset Since);
 
     [RaftCommand("start-trial")]
@@ -59,5 +58,4 @@ public sealed class LongDeadlineExample
             _ => null,
         };
     }
-    // end-snippet
 }

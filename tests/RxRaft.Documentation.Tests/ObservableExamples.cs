@@ -30,10 +30,8 @@ public sealed class ObservableExamples
     {
         await using var node = StartNode(scheduler: null);
 
-        // begin-snippet: observables-example
         var leadership = await node.Leadership.FirstAsync(current => current.Leader is not null);
         Console.WriteLine(leadership);          // for example "S1 leads T1798200000000"
-        // end-snippet
 
         Assert.Equal($"S1 leads {node.Status.Term}", $"{leadership}");
     }

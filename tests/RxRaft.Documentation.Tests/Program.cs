@@ -1,4 +1,5 @@
 using Examples;
+using Examples.Composing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,10 +15,10 @@ builder.Configuration.AddCommandLine(
 ]);
 builder.Logging.ClearProviders();
 builder.Services.AddRaft(builder.Configuration.GetSection("Raft"))
-    .AddStateMachine(new Bank()).AddStateMachine(new WebApplicationFactoryExamples.Tickets()).ServeClients();
+    .AddStateMachine(new Ledger()).AddStateMachine(new WebApplicationFactoryExamples.Tickets()).ServeClients();
 builder.UseRaftEarlyStart();
 
 var app = builder.Build();
 app.MapRaft();
-app.MapPost("/deposits", (Deposit deposit, IRaftClient<Balances> bank) => bank.ProposeAsync(deposit));
+app.MapPost("/transfers", (Transfer transfer, IRaftClient<Accounts> ledger) => ledger.ProposeAsync(transfer));
 app.Run();

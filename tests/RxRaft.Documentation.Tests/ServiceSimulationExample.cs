@@ -1,3 +1,4 @@
+using Examples.Composing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -15,9 +16,9 @@ public sealed class ServiceSimulationExample
     [Fact]
     public void Payday_continues_at_the_next_leader()
     {
-        var receipts = new List<long>();                                        // a fake that all nodes share
+        var receipts = new List<int>();                                         // a fake that all nodes share
         var options  = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithServices((node, services) =>
-            services.AddSingleton(receipts).AddRaft(section).AddStateMachine(new Bank()).AddLeaderService<Payday>());
+            services.AddSingleton(receipts).AddRaft(section).AddStateMachine(new Ledger()).AddLeaderService<Payday>());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
 
         cluster.RunFor(TimeSpan.FromSeconds(25));
@@ -27,16 +28,16 @@ public sealed class ServiceSimulationExample
         cluster.Restart(leader);                                                // with new services, on the same disk
         cluster.RunFor(TimeSpan.FromSeconds(10));
 
-        Assert.Equal([100, 200, 300], receipts);
+        Assert.Equal([90, 80, 70], receipts);
     }
 
-    private sealed class Payday(IRaftClient<Balances> bank, TimeProvider time, List<long> receipts) : BackgroundService
+    private sealed class Payday(IRaftClient<Accounts> ledger, TimeProvider time, List<int> receipts) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             using var timer = new PeriodicTimer(TimeSpan.FromSeconds(10), time);
             while (await timer.WaitForNextTickAsync(stoppingToken))
-                receipts.Add(await bank.ProposeAsync(new Deposit("ada", 100), stoppingToken));
+                receipts.Add(await ledger.ProposeAsync(new Transfer("ada", "bob", 10), stoppingToken));
         }
     }
     // end-snippet

@@ -1,3 +1,4 @@
+using Examples.Composing;
 using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
 
@@ -5,51 +6,35 @@ namespace Examples;
 
 public sealed class SimulationExamples
 {
-    // begin-snippet: simulation-scenarios-of-your-own
+    // begin-snippet: testing-network-partition
     [Fact]
-    public void Isolated_leader_is_replaced_and_follows_the_new_one()
+    public void Transfer_is_applied_once_after_a_network_partition()
     {
-        using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 5, seed: 42), new TestScheduler());
-        Transcript.Describe(cluster).Subscribe(Console.WriteLine);              // what each node did, and why
-        cluster.Start();
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithStateMachine(new Ledger());
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         var oldLeader = cluster.AwaitLeader();
+        var ledger    = cluster.GetClient<Accounts>(oldLeader);
 
         cluster.Network.IsolateNode(oldLeader);
-        cluster.RunFor(TimeSpan.FromSeconds(1));
-        var newLeader = Assert.Single(cluster.NodesInLeaderRole);
-        Assert.NotEqual(oldLeader, newLeader);
+        var transfer = ledger.ProposeAsync(new Transfer("ada", "bob", 30));
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        Assert.False(transfer.IsCompleted);                                     // this node has no majority
+        Assert.NotEqual(oldLeader, cluster.AwaitLeader());
 
-        cluster.Network.ReconnectNode(oldLeader);
-        cluster.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Equal(newLeader, cluster[oldLeader].Status.Leader);
-    }
-
-    [Fact]
-    public void Deposit_is_applied_once_although_the_leader_crashes()
-    {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 7).WithStateMachine(new Bank());
-        using var cluster = new SimulatedCluster(options, new TestScheduler());
-        cluster.Start();
-        var leader   = cluster.AwaitLeader();
-        var follower = cluster.RunningNodes.First(node => node != leader);
-
-        var balance = cluster.GetClient<Balances>(follower)
-            .ProposeAsync(new Deposit("ada", 100));                             // time stands still until Await
-        cluster.PowerOff(leader);
-
-        Assert.Equal(100, cluster.Await(balance));
+        cluster.Network.HealAll();
+        Assert.Equal(70, cluster.Await(transfer));
+        Assert.Equal(30, cluster.Await(ledger.ReadAsync(Ledger.Balance.For("bob"))));
     }
     // end-snippet
 
-    // begin-snippet: simulation-example
-    [Theory]
-    [InlineData(1), InlineData(2), InlineData(3)]
-    public void Bank_keeps_every_deposit_whatever_fails(ulong seed)
+    // begin-snippet: testing-workload
+    [Fact]
+    public void Ledger_can_be_replicated()
     {
-        var workload = new Workload<Balances>(
-            new Bank(), (random, number, _) => new Deposit(random.NextBool(0.5) ? "ada" : "bob", number));
+        var workload = new Workload<Accounts>(new Ledger(), (random, number, _) =>
+            random.NextBool(0.5) ? new Transfer("ada", "bob", number) : new Transfer("bob", "ada", number));
 
-        Swarm.Run(seed, swarm => swarm.WithWorkload(workload));
+        Swarm.Run([1, 2, 3], swarm => swarm.WithWorkload(workload));
     }
     // end-snippet
 }

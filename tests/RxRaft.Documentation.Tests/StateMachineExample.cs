@@ -82,10 +82,8 @@ public sealed class StateMachineExample
 
         async Task PrintAsync()
         {
-            // begin-snippet: feed-example-2
             await foreach (var item in bank.ReadFeedAsync())
                 Console.WriteLine(item);        // Reset, Applied or CaughtUp
-            // end-snippet
         }
     }
 }

@@ -3,7 +3,7 @@ using RxRaft;
 using RxRaft.Storage;
 using RxRaft.Transport;
 
-namespace Examples;
+namespace Examples.Composing;
 
 public sealed class TcpExample
 {
@@ -17,15 +17,15 @@ public sealed class TcpExample
         var (founded, joined) = (new TaskCompletionSource(), new TaskCompletionSource());
         var limit = TimeSpan.FromSeconds(60);
 
-        var first = Task.WhenAll(three.Keys.Select(id => DepositAsync(id, three, Path.Combine(root.FullName, $"{id}"))));
+        var first = Task.WhenAll(three.Keys.Select(id => TransferAsync(id, three, Path.Combine(root.FullName, $"{id}"))));
         await founded.Task.WaitAsync(limit);
-        var later = await DepositAsync(new(4), four, Path.Combine(root.FullName, "S4"));
+        var later = await TransferAsync(new(4), four, Path.Combine(root.FullName, "S4"));
 
-        Assert.Equal([100, 200, 300], (await first).Order());
-        Assert.Equal(400, later);
+        Assert.Equal([70, 80, 90], (await first).Order());
+        Assert.Equal(60, later);
         root.Delete(recursive: true);
 
-        async Task<long> DepositAsync(NodeId id, Dictionary<NodeId, EndPoint> peers, string directory)
+        async Task<int> TransferAsync(NodeId id, Dictionary<NodeId, EndPoint> peers, string directory)
         {
             // begin-snippet: hosting-without-host
             await using var transport = TcpTransport.Start(new(cluster, id, (IPEndPoint)peers[id]) { Peers = peers });
@@ -36,14 +36,14 @@ public sealed class TcpExample
                 InitialConfiguration = ClusterConfiguration.OfNodes(peers.Keys),
                 Transport = transport,
                 Storage = storage,
-            }, new Bank());
+            }, new Ledger());
             // end-snippet
 
-            var balance = await node.GetClient<Balances>().ProposeAsync(new Deposit("ada", 100));
-            if (balance == 300) founded.SetResult();
+            var balance = await node.GetClient<Accounts>().ProposeAsync(new Transfer("ada", "bob", 10));
+            if (balance == 70) founded.SetResult();
             using var members = node.Membership.Subscribe(configuration =>
             {
-                if (balance == 400 && configuration.IsVoter(id)) joined.TrySetResult();
+                if (balance == 60 && configuration.IsVoter(id)) joined.TrySetResult();
             });
             await joined.Task.WaitAsync(limit);             // the others still need a quorum
             return balance;

@@ -2,25 +2,27 @@ using Microsoft.Reactive.Testing;
 using RxRaft;
 using RxRaft.Testing;
 
-namespace Examples;
+namespace Examples.Reservations;
 
 public sealed class TimerExample
 {
     [Fact]
-    public void Hold_expires_although_its_leader_crashes()
+    public void Reservations_expire_once_although_their_leader_crashes()
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new BoxOffice());
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Ledger());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
-        cluster.RunFor(TimeSpan.FromSeconds(1));
-        _ = GetLeader().ProposeAsync(new HoldSeat("A1"));
-        cluster.RunFor(TimeSpan.FromSeconds(1));
+        var proposals = Enumerable.Range(0, 3).Select(_ => GetLeader().ProposeAsync(new Reserve("ada", 40))).ToList();
+        var reservations = proposals.Select(proposal => cluster.Await(proposal)).ToList();
+        Assert.Equal(2, reservations.Count(reservation => reservation is not null));
 
         cluster.PowerOff(cluster.AwaitLeader());
-        cluster.RunFor(TimeSpan.FromSeconds(28));
-        Assert.Single(cluster.Await(GetLeader().ReadStaleStateAsync()).State.BySeat);
-        cluster.RunFor(TimeSpan.FromSeconds(2));
-        Assert.Empty(cluster.Await(GetLeader().ReadStaleStateAsync()).State.BySeat);
+        cluster.RunFor(TimeSpan.FromMinutes(15) - TimeSpan.FromSeconds(1));
+        Assert.False(cluster.Await(GetLeader().ProposeAsync(new Expire(reservations[0]!))));
+        Assert.Equal(20, cluster.Await(GetLeader().ReadStateAsync()).Balances["ada"]);
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        Assert.False(cluster.Await(GetLeader().ProposeAsync(new Expire(reservations[0]!))));
+        Assert.Equal(100, cluster.Await(GetLeader().ReadStateAsync()).Balances["ada"]);
 
-        IRaftClient<Holds> GetLeader() => cluster.GetClient<Holds>(cluster.AwaitLeader());
+        IRaftClient<Accounts> GetLeader() => cluster.GetClient<Accounts>(cluster.AwaitLeader());
     }
 }

@@ -1,19 +1,20 @@
+using Examples.Composing;
 using RxRaft.Testing;
 
 namespace Examples;
 
 public sealed class UnitTestExample
 {
-    // begin-snippet: testing-without-a-cluster
     [Fact]
-    public void Deposit_raises_the_balance()
+    public void Transfer_moves_the_amount()
     {
-        var bank = new Bank();
+        // begin-snippet: testing-without-a-cluster
+        var ledger = new Ledger();
 
-        var (balances, result) = new Deposit("ada", 100).Apply(bank.InitialState, bank.CreateContext());
+        var (accounts, left) = new Transfer("ada", "bob", 30).Apply(ledger.InitialState, ledger.CreateContext());
 
-        Assert.Equal(100, result);
-        Assert.Equal(100, Bank.Balance.For("ada").Evaluate(balances));
+        Assert.Equal(70, left);
+        Assert.Equal(30, Ledger.Balance.For("bob").Evaluate(accounts));
+        // end-snippet
     }
-    // end-snippet
 }

@@ -1,33 +1,9 @@
-using System.Collections.Immutable;
 using System.Reactive.Concurrency;
-using Examples.V2;
 using RxRaft;
 using RxRaft.Storage;
 using RxRaft.Testing;
 
-namespace Examples;
-
-// begin-snippet: serializers-sorted-collections
-public sealed record Jobs(ImmutableSortedSet<string> Names);
-
-public sealed class JobQueue : RaftStateMachine<Jobs>
-{
-    public override Jobs InitialState => new(ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
-}
-// end-snippet
-
-[RaftCommand("add")]
-public sealed record AddJob(string Name) : ICommand<Jobs, bool>
-{
-    public (Jobs, bool) Apply(Jobs jobs, ApplyContext context) => (new(jobs.Names.Add(Name)), !jobs.Names.Contains(Name));
-}
-
-[RaftCommand("take")]
-public sealed record TakeJob : ICommand<Jobs, string?>
-{
-    public (Jobs, string?) Apply(Jobs jobs, ApplyContext context) =>
-        jobs.Names.Min is { } first ? (new(jobs.Names.Remove(first)), first) : (jobs, null);
-}
+namespace Examples.Releases.Second;
 
 public sealed class UpgradeExample
 {
@@ -35,39 +11,60 @@ public sealed class UpgradeExample
     [Fact]
     public void Releases_stay_compatible()
     {
-        var workload = new Workload<Holder>(new LockService(), (random, _, _) =>
-            new Acquire($"client {random.NextInt(3)}", TimeSpan.FromSeconds(10), Force: random.NextBool(0.2)));
+        string[] names = ["ada", "bob"];
+        var workload = new Workload<Accounts>(new Ledger(), (random, number, accounts) =>
+            new Transfer(names[random.NextInt(2)], names[random.NextInt(2)], random.NextInt(50)));
 
         Assert.Empty(UpgradeTest.Run(workload, directory: "releases").UntestedCommands);
     }
     // end-snippet
 
     [Fact]
-    public async Task New_version_is_safe_with_a_backup()
+    public void Only_transfers_at_the_new_level_cost_a_fee()
     {
-        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithStateMachine(new V1.LockService());
-        using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
-        var node = cluster[new(1)];
-        cluster.Await(node.GetClient<V1.Holder>().ProposeAsync(new V1.Acquire("client", TimeSpan.FromSeconds(1))));
-        cluster.RunFor(TimeSpan.FromSeconds(2));
-        using var backup = await node.CreateBackupAsync(new("locks"), allowStale: true);
-        var backupPath = Path.GetTempFileName();
-        await using (var file = File.Create(backupPath)) await backup.WriteToAsync(file);
+        var (transfer, accounts) = (new Transfer("ada", "bob", 30), new Ledger().InitialState);
+
+        Assert.Equal(2, new Ledger().MaxFeatureLevel);
+        Assert.Equal([70, 69], Enumerable.Range(1, 2).Select(level => transfer.Apply(accounts, new() { FeatureLevel = level }).Item2));
+    }
+
+    [Fact]
+    public async Task Second_release_is_safe_with_a_backup_of_the_first()
+    {
+        var backupPath = await BackUpAsync(new Composing.Ledger(), new Composing.Transfer("ada", "bob", 30));
 
         // begin-snippet: upgrades-backup-test
-        var result = UpgradeTest.RunOnBackup(new LockService(), backupPath);
+        var result = UpgradeTest.RunOnBackup(new Ledger(), backupPath);
         Assert.True(result.CheckedCommandCount > 0, "Take a backup that has commands after its snapshot");
-        Assert.NotEmpty(result.State.Owner);        // what the migration must keep
+        Assert.Equal(100, result.State.Balances.Values.Sum() + result.State.Fees);      // no money is lost
         // end-snippet
         File.Delete(backupPath);
     }
 
     [Fact]
-    public void Job_queue_gives_the_same_jobs_after_a_snapshot_and_in_another_culture()
+    public async Task Third_release_moves_the_fees_and_excludes_older_clients()
     {
-        ICommand<Jobs>[] commands = [new AddJob("Backup"), new AddJob("archive"), new AddJob("zip"), new TakeJob()];
-        var jobs = new Workload<Jobs>(new JobQueue(), (random, _, _) => commands[random.NextInt(commands.Length)]);
+        var backupPath = await BackUpAsync(new Ledger(), new Transfer("ada", "bob", 30));
 
-        Assert.Empty(UpgradeTest.Run(jobs, "releases/jobs", commandCount: 20).UntestedCommands);
+        var accounts = UpgradeTest.RunOnBackup(new Third.Ledger(), backupPath).State;
+        File.Delete(backupPath);
+
+        Assert.Equal((0, 1L), (accounts.Fees, accounts.TotalFees));
+        Assert.Equal(3, new Third.Ledger().MinClientFeatureLevel);
+    }
+
+    private static async Task<string> BackUpAsync<TState>(RaftStateMachine<TState> ledger, ICommand<TState, int> transfer)
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithStateMachine(ledger);
+        using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
+        var node = cluster[new(1)];
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        cluster.Await(node.GetClient<TState>().ProposeAsync(transfer));
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+        using var backup = await node.CreateBackupAsync(new("bank"), allowStale: true);
+        var path = Path.GetTempFileName();
+        await using var file = File.Create(path);
+        await backup.WriteToAsync(file);
+        return path;
     }
 }

@@ -3,7 +3,6 @@ using RxRaft;
 
 namespace Examples;
 
-// begin-snippet: state-machines-example
 public sealed record Stock(ImmutableDictionary<string, long> Quantities);
 
 public sealed record Shipment(bool IsAccepted, long InStock);
@@ -38,4 +37,3 @@ public sealed class Warehouse : RaftStateMachine<Stock>
 
     public override Stock InitialState => new(ImmutableDictionary<string, long>.Empty);
 }
-// end-snippet

@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
+using Examples.Composing;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
@@ -22,8 +23,8 @@ public sealed class WebApplicationFactoryExamples
         using var factory = new WebApplicationFactory<Program>()
             .WithWebHostBuilder(web => web.ConfigureTestServices(services => services.UseInMemoryRaft()));
 
-        var response = await factory.CreateClient().PostAsJsonAsync("/deposits", new Deposit("ada", 100));
-        Assert.Equal("100", await response.Content.ReadAsStringAsync());
+        var response = await factory.CreateClient().PostAsJsonAsync("/transfers", new Transfer("ada", "bob", 30));
+        Assert.Equal("70", await response.Content.ReadAsStringAsync());
         // end-snippet
     }
 

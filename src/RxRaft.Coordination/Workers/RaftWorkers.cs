@@ -35,6 +35,10 @@ public sealed class RaftWorkers : IDisposable
     /// <param name="configure">Sets a progress timeout or a health check for all work of this member. Called at once.</param>
     /// <exception cref="ArgumentException">An argument is null or out of range.</exception>
     /// <exception cref="InvalidOperationException">The options name a health check that does not exist.</exception>
+    /// <remarks>
+    /// A cluster has at most 1,000 groups, with 16,384 partitions and 40,000 members in total. A group has at most 2,000 members.
+    /// Jobs and singleton services count as groups.
+    /// </remarks>
     public WorkerGroup Join(string group, int partitions = 0, string value = "", Action<WorkOptions>? configure = null)
     {
         Validate(group, partitions, value);
@@ -56,7 +60,7 @@ public sealed class RaftWorkers : IDisposable
     /// <summary>Observes the live members of a group, in the order of their ids, without joining it.</summary>
     /// <returns>
     /// The current list and later ones, with the rules of <see cref="IRaftClient{TState}.Observe"/>. A member that has
-    /// died stays until its lease expires. During an outage nothing arrives, so do not decide by this list where work may run.
+    /// crashed stays until its lease expires. During an outage nothing arrives, so do not decide by this list where work may run.
     /// </returns>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     public IObservable<IReadOnlyList<GroupMember>> ObserveMembers(string group) =>

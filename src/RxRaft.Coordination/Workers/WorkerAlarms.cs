@@ -5,13 +5,13 @@ public static class WorkerAlarms
 {
     /// <summary>
     /// Partitions of the named group of workers have had no owner, have hung, or have failed without progress, for 30 s. Or they wait
-    /// because at least three of their owners in a row have died. Or a singleton service still runs, but its health check fails in all
+    /// because at least three of their owners in a row have crashed. Or a singleton service still runs, but its health check fails in all
     /// replicas.
     /// </summary>
     /// <remarks>
     /// Start a worker, or remove the cause that the logs of the workers name. If work hangs, restart the named process, or end its lease
     /// with <c>rxraft revoke</c>. Failing work counts as served again when it reports progress, or, if it never does, when a run has
-    /// lasted 3 minutes. Stop a process that is in a crash loop. A group whose last member has died is forgotten after an hour.
+    /// lasted 3 minutes. Stop a process that is in a crash loop. A group whose last member has crashed is forgotten after an hour.
     /// </remarks>
     public static readonly AlarmKind PartitionsUnserved = new(nameof(PartitionsUnserved));
 
@@ -24,7 +24,7 @@ public static class WorkerAlarms
 
     /// <summary>
     /// The named job has lost an occurrence because of <c>MaxAttempts</c> or <c>StartingDeadline</c>. Or at least
-    /// three attempts have thrown or timed out, over at least 30 s. Or three of its processes in a row have died.
+    /// three attempts have thrown or timed out, over at least 30 s. Or three of its processes in a row have crashed.
     /// </summary>
     /// <remarks>
     /// <c>rxraft jobs history</c> names the error and the process. Remove the cause, and wait for the next attempt, or start one with

@@ -1,56 +1,48 @@
 - name: Overview
   href: README.md
-- name: Existing services
-  href: existing-services.md
-- name: Hosting
-  href: hosting.md
-- name: Leader work
-  href: leader-work.md
-- name: Jobs
-  href: jobs.md
-- name: Fencing in your database
-  href: databases.md
+- name: Build a replicated domain
 - name: State machines
   href: state-machines.md
+- name: Hosting and clients
+  href: hosting.md
 - name: Idempotency
   href: idempotency.md
-- name: Ordering
-  href: ordering.md
 - name: Timers
   href: timers.md
-- name: Outbox
+- name: Transactional outbox
   href: outbox.md
-- name: Observables
-  href: observables.md
-- name: Composing
-  href: composing.md
-- name: Many observers
-  href: many-observers.md
-- name: Feed
-  href: feed.md
-- name: History
-  href: history.md
-- name: Remote clients
-  href: clients.md
-- name: Locks
-  href: locks.md
+- name: Live queries
+  href: live-queries.md
+- name: Change feed
+  href: change-feed.md
+- name: Upgrades
+  href: upgrades.md
+- name: Serializers
+  href: serializers.md
+- name: Test it
+- name: Testing
+  href: testing.md
+- name: Fault injection
+  href: fault-injection.md
+- name: Coordinate background work
+- name: Leader election
+  href: leader-election.md
+- name: Singleton services
+  href: singleton-services.md
+- name: Jobs
+  href: jobs.md
 - name: Workers
   href: workers.md
+- name: Locks
+  href: locks.md
+- name: Fencing a database
+  href: databases.md
 - name: Settings
   href: settings.md
 - name: Orleans
   href: orleans.md
+- name: Extend RxRaft
 - name: Named state machines
   href: named-state-machines.md
-- name: Upgrades
-  href: upgrades.md
-- name: Testing
-  href: testing.md
-- name: Swarm tests
-  href: swarm.md
-- name: Random faults
-  href: simulation.md
-- name: Serializers
-  href: serializers.md
 - name: Custom storage
   href: storage.md

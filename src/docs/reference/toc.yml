@@ -14,24 +14,6 @@
   href: tool.md
 - name: HTTP endpoints
   href: endpoints.md
-- name: State machines in detail
-  href: state-machines.md
-- name: Serializers in detail
-  href: serializers.md
-- name: Timers in detail
-  href: timers.md
-- name: The feed in detail
-  href: feed.md
-- name: Jobs in detail
-  href: jobs.md
-- name: Workers in detail
-  href: workers.md
-- name: Settings in detail
-  href: settings.md
-- name: Upgrades in detail
-  href: upgrades.md
-- name: Swarm tests in detail
-  href: swarm.md
 - name: Platforms
   href: platforms.md
 - name: Glossary

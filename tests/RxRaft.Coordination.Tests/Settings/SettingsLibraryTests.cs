@@ -14,7 +14,7 @@ using Serilog.Events;
 
 namespace RxRaft.Coordination;
 
-/// <summary>What reference/settings.md says about the libraries that people configure with settings.</summary>
+/// <summary>What guides/settings.md says about the libraries that people configure with settings.</summary>
 public sealed class SettingsLibraryTests : IDisposable
 {
     private readonly SettingsCluster cluster = new();

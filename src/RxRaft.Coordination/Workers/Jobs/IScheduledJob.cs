@@ -15,7 +15,7 @@ public interface IScheduledJob
     /// </param>
     /// <returns>
     /// If it completes before the token is cancelled, the occurrence is done. If it throws, it is retried as the <see cref="JobOptions"/>
-    /// say, in another process if there is one. A process can also die just after the work, so it must be idempotent.
+    /// say, in another process if there is one. A process can also crash just after the work, so the work must be idempotent.
     /// </returns>
     Task ExecuteAsync(JobContext context, CancellationToken cancellationToken);
 }

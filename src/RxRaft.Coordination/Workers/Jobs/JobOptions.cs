@@ -5,7 +5,7 @@ public sealed class JobOptions : WorkOptions
 {
     /// <summary>The number of failed attempts after which an occurrence is given up. At least 1. Default: 10.</summary>
     /// <remarks>
-    /// An attempt fails if it throws, if its progress timeout or its health check cancels it, or if its process dies. An attempt that is
+    /// An attempt fails if it throws, if its progress timeout or its health check cancels it, or if its process crashes. An attempt that is
     /// cancelled for a shutdown or an outage of the cluster does not count. The default backoffs add up to 72 minutes.
     /// </remarks>
     public int MaxAttempts { get; set; } = 10;

@@ -33,7 +33,7 @@ public sealed record JobRecord
     /// <summary>When the first attempt began; null without one.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 
-    /// <summary>How long the last attempt took. If its process has died, that includes the time until its lease expired.</summary>
+    /// <summary>How long the last attempt took. If its process has crashed, this includes the time until its lease expired.</summary>
     public TimeSpan Duration { get; init; }
 
     /// <summary>The process of the last attempt; null without one.</summary>

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace RxRaft.Testing;
 
-/// <summary>What the current faults mean for the cluster, once it has adapted to them. See operations/monitoring.md.</summary>
+/// <summary>What the current faults mean for the cluster, once it has adapted to them. See operations/runbook.md and tuning.md.</summary>
 /// <remarks>Some processes are neither well nor unavailable for certain, such as one with a slow disk or in a crash loop.</remarks>
 internal sealed class ClusterTruth(Site site)
 {

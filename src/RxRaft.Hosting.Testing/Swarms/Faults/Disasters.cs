@@ -4,7 +4,7 @@ using RxRaft.Storage;
 
 namespace RxRaft.Testing;
 
-/// <summary>The procedures of operations/runbook.md, each with the loss that calls for it.</summary>
+/// <summary>The procedures of operations/runbook.md and backup.md, each with the loss that calls for it.</summary>
 internal static class Disasters
 {
     /// <summary>Shorter than a lease, so that the holders of the old cluster are still at work.</summary>

@@ -138,7 +138,7 @@ internal sealed class Operator(SwarmRun run) : IOperator
         foreach (var process in processes) process.KeepDownCount--;
     }
 
-    /// <summary>As in members.md: the new node starts with <c>Join</c>, and the old one stops after its removal.</summary>
+    /// <summary>As in maintenance.md: the new node starts with <c>Join</c>, and the old one stops after its removal.</summary>
     public void ChangeMembers(Incident incident)
     {
         var old = incident.Choose<SwarmProcess>(Site.Members);

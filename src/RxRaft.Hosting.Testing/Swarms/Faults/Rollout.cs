@@ -2,7 +2,7 @@ using RxRaft.Hosting;
 
 namespace RxRaft.Testing;
 
-/// <summary>The procedures of operations/upgrading.md. The application has two releases: the first and the next.</summary>
+/// <summary>The procedures of operations/maintenance.md. The application has two releases: the first and the next.</summary>
 internal sealed class Rollout(SwarmRun run)
 {
     /// <summary>For how long the operator watches a release before the next step.</summary>

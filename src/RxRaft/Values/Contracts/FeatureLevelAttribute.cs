@@ -12,6 +12,11 @@ namespace RxRaft;
 /// default and the attribute must stay as they are. The attribute has no effect within a value that your own serializer writes. Within a
 /// value that your own converter writes, it keeps the node from starting.
 /// </para>
+/// <para>
+/// With a <c>JsonSerializerContext</c>, declare a new member as a parameter with a default, because the initial value of an <c>init</c>
+/// property is ignored. In a positional <c>record struct</c>, the default must be 0, false or null. Reuse the name of a removed member only
+/// in a later release than the one that deletes its declaration.
+/// </para>
 /// </remarks>
 [AttributeUsage(
     AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Parameter)]

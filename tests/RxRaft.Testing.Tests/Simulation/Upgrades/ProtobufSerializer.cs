@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace RxRaft.Tests;
 
-/// <summary>It throws for unknown fields, as upgrades.md asks.</summary>
+/// <summary>It throws for unknown fields, as serializers.md describes.</summary>
 internal sealed class ProtobufSerializer<T> : ISerializer<T> where T : IMessage<T>, new()
 {
     private static readonly MessageParser<T> Parser = new MessageParser<T>(() => new()).WithDiscardUnknownFields(true);

@@ -4,7 +4,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
-/// <summary>recovering.md, "Damaged files": one flipped bit in the snapshot of the running leader, and in that of a stopped node.</summary>
+/// <summary>runbook.md, "Damaged files": one flipped bit in the snapshot of the running leader, and in that of a stopped node.</summary>
 internal sealed class DamagedSnapshotDrill(DrillSite site)
     : Drill(site, size: 3, AlarmKind.SnapshotDamaged, AlarmKind.ApplyStopped, AlarmKind.IdentityRejected)
 {

@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
-/// <summary>members.md, "Preferred leaders": S3 is preferred, and restarts under load. S1 only breaks ties.</summary>
+/// <summary>maintenance.md, "Preferred leaders": S3 is preferred, and restarts under load. S1 only breaks ties.</summary>
 internal sealed class PreferredLeaderDrill(DrillSite site) : Drill(site, size: 3, AlarmKind.NoLeaderWork)
 {
     private ServiceNode Preferred => Nodes[2];

@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
-/// <summary>recovering.md, "Several clusters": a backup is restored at each node, and later at one while the others run.</summary>
+/// <summary>runbook.md, "Several clusters": a backup is restored at each node, and later at one while the others run.</summary>
 internal sealed class RestoreDrill(DrillSite site) : Drill(site, size: 3, AlarmKind.RestoreUnconfirmed, AlarmKind.IdentityRejected)
 {
     protected override async Task RehearseAsync()

@@ -4,7 +4,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
-/// <summary>members.md, "Scaling down and up again": from five nodes to three and back, under load.</summary>
+/// <summary>maintenance.md, "Scaling down and up again": from five nodes to three and back, under load.</summary>
 internal sealed class ScalingDrill(DrillSite site) : Drill(site, size: 5, AlarmKind.IdentityRejected)
 {
     private IEnumerable<ServiceNode> Kept => Nodes.Take(3);

@@ -2,7 +2,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
-/// <summary>recovering.md, "A clone for tests": a cloned Orleans cluster, with the same <c>ClusterId</c>, beside the original.</summary>
+/// <summary>backup.md, "A clone for tests": a cloned Orleans cluster, with the same <c>ClusterId</c>, beside the original.</summary>
 internal sealed class StagingCloneDrill(DrillSite site) : Drill(site, size: 3, AlarmKind.RestoreUnconfirmed)
 {
     protected override async Task RehearseAsync()

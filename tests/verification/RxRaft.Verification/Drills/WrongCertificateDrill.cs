@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
-/// <summary>tls.md: a renewed certificate lacks the usage <c>clientAuth</c>.</summary>
+/// <summary>security.md: a renewed certificate lacks the usage <c>clientAuth</c>.</summary>
 internal sealed class WrongCertificateDrill(DrillSite site) : Drill(site, size: 3, AlarmKind.CertificateRefused)
 {
     private const string ServerAuth = "1.3.6.1.5.5.7.3.1";

@@ -3,7 +3,7 @@ using System.Collections.Generic;
 namespace RxRaft.Verification.Mistakes;
 
 /// <summary>A small application, in a right form and with one usual mistake. It uses only public API and default settings.</summary>
-/// <param name="Description">The mistake, as in the table of guides/fault-injection.md.</param>
+/// <param name="Description">The mistake, as in the table of tests/verification/README.md.</param>
 /// <param name="Rule">The rule that the mistake breaks. No other failure counts as finding it.</param>
 internal sealed record Mistake(string Description, string Rule, Action<SmallApp> Configure)
 {
