@@ -112,7 +112,7 @@ public static class RaftServiceCollectionExtensions
     /// <summary>
     /// Adds the check that says whether the process needs a restart, with the name <c>raft-live</c> and the tag <c>live</c>. It is
     /// unhealthy after the node has halted or stopped, and never depends on other nodes. In a process without a node, it is unhealthy
-    /// while a cluster that was founded anew serves in place of a client's own. By default, it is healthy in all other cases.
+    /// while a cluster that was re-created serves in place of a client's own. By default, it is healthy in all other cases.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
     /// <param name="maxStoppingTime">

@@ -17,10 +17,11 @@ public sealed record Transfer(string From, string To, int Amount) : ICommand<Acc
     {
         var balances = accounts.Balances;
         if (Amount <= 0) return (accounts, new(Refusal: Refusal.InvalidAmount));
-        if (!balances.ContainsKey(From) || !balances.ContainsKey(To)) return (accounts, new(Refusal: Refusal.UnknownAccount));
-        if (balances[From] < Amount) return (accounts, new(Refusal: Refusal.InsufficientFunds));
+        if (!balances.TryGetValue(From, out var available) || !balances.ContainsKey(To))
+            return (accounts, new(Refusal: Refusal.UnknownAccount));
+        if (available < Amount) return (accounts, new(Refusal: Refusal.InsufficientFunds));
 
-        balances = balances.SetItem(From, balances[From] - Amount);
+        balances = balances.SetItem(From, available - Amount);
         balances = balances.SetItem(To, balances[To] + Amount);
         return (new(balances), new(Left: balances[From]));
     }

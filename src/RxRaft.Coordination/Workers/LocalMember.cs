@@ -95,7 +95,7 @@ internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, 
         {
             Revocation.Balance => "it moves to another process, to spread the load",
             Revocation.Failure => "it moves to another process, after failing here",
-            Revocation.Return => "it returns to its home, to be tried there again",
+            Revocation.Return => "it fails back to its preferred owner",
             Revocation.Unhealthy => $"the health check '{HealthCheck}' is unhealthy or does not answer",
             Revocation.NewNumber => "the group changes its number of partitions",
             Revocation.Drain => "the node of this process is being removed",

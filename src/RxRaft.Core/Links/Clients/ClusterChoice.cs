@@ -60,7 +60,7 @@ internal sealed record ClusterChoice(ClusterIdentity Own = default, Term Restore
 
         return node.Cluster.HasSameOrigin(Own)
             ? $"{subject}, but this client uses {Own}, which was restored later: stop that node, or restart this process to go back"
-            : $"{subject}, but this client uses {Own}: correct the address, or restart this process if the cluster was founded anew";
+            : $"{subject}, but this client uses {Own}: correct the address, or restart this process if the cluster was re-created";
     }
 
     private static Seq<ClientLink> GetConfigured(Seq<ClientLink> links) => links.Keep(link => link.Origin == LinkOrigin.Configured);

@@ -76,7 +76,7 @@ public sealed class RaftClient : IAsyncDisposable, IStateMachineVisitor<object>
     /// <typeparam name="TState">The state of that state machine.</typeparam>
     /// <param name="check">
     /// An exception ends the request or observation, and reaches its caller. Called on any thread, also on several at once. It must not
-    /// block. While a query is observed, it also gets the identity of a cluster that was founded anew at most of the addresses.
+    /// block. While a query is observed, it also gets the identity of a cluster that was re-created at most of the addresses.
     /// </param>
     /// <exception cref="InvalidOperationException">An answer was already used without a check, or there is no such state.</exception>
     /// <remarks>

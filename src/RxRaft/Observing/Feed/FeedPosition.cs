@@ -4,7 +4,7 @@ using System.Globalization;
 namespace RxRaft;
 
 /// <summary>A place in the feed of a cluster. It means the same at every node, so a subscription can continue anywhere.</summary>
-/// <param name="History">The identity of the cluster. It changes when the cluster is founded anew, restored or recovered.</param>
+/// <param name="History">The identity of the cluster. It changes when the cluster is re-created, restored or recovered.</param>
 /// <param name="Term">
 /// The term of the entry. It shows that an index was used again with the same identity, after disks were replaced by old copies.
 /// </param>

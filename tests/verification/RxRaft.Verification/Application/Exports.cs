@@ -115,7 +115,7 @@ internal sealed class Exports(Swarm swarm)
         servedAt = swarm.Now;
     }
 
-    /// <summary>A death within a lifetime of an election may not count as a crash: see reference/workers.md.</summary>
+    /// <summary>A process that ends within one lifetime of a lease after an election may not count as crashed.</summary>
     private bool IsExcused(TimeSpan death) => swarm.Elections.Any(at => (at - death).Duration() < Lifetime + Step);
 
     /// <summary>As when it runs out of memory.</summary>
