@@ -130,10 +130,10 @@ public sealed class JournalRecordingTests
         Assert.True(timeline.Count > 5_001);
         Assert.InRange(timeline.CountStepsToReplay(timeline.Count - 1), 0, 32);
 
-        // Field 13 of a step gets a tag that means nothing. Two lengths and a tag lie between its tag and the first name of the state.
+        // Field 13 of a step gets a tag that means nothing. Two lengths and a tag lie between its tag and the JSON of the state.
         static byte[] RemoveSavedState(byte[] body)
         {
-            if (body[0] == 2 && body.AsSpan().IndexOf("\x1A\x04Self"u8) is var name and > 0) body[name - 6] = 15 << 3 | 2;
+            if (body[0] == 2 && body.AsSpan().IndexOf("{\"Self\""u8) is var json and > 0) body[json - 6] = 15 << 3 | 2;
             return body;
         }
     }

@@ -29,9 +29,9 @@ public sealed class UnusableFileTests
     public async Task File_of_a_newer_format_is_rejected()
     {
         var bodies = Journal.GetBodies();
-        bodies[0][6] = 3;
+        bodies[0][6] = 4;
 
-        Assert.Matches(@"^f has format 3, written by RxRaft \d", await GetErrorAsync(Journal.WithBodies(bodies).Content.ToArray()));
+        Assert.Matches(@"^f has format 4, written by RxRaft \d", await GetErrorAsync(Journal.WithBodies(bodies).Content.ToArray()));
     }
 
     [Fact]
