@@ -40,6 +40,9 @@ internal sealed class PackedCommands
     public PackedCommands(byte[] buffer, ArraySegment<int> boundaries, ReadOnlyMemory<IdempotencyKey> keys) =>
         (this.buffer, this.boundaries, this.keys) = (buffer, boundaries, keys);
 
+    /// <summary>One for each command, or empty.</summary>
+    public ReadOnlyMemory<IdempotencyKey> Keys => keys;
+
     public bool HasKeys => !keys.IsEmpty;
 
     public int Count => boundaries.Count - 1;

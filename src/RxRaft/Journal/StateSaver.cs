@@ -47,7 +47,7 @@ internal sealed class StateSaver(RaftLog checkpointLog)
             ? log.Base.Index
             : LogIndex.Max(log.FindLastCommonIndex(previousLog), log.Base.Index);
         var entries = new ByteWriter();
-        entries.WriteEntries(MapCommands(log.EntriesAfter(keptThrough), command => BitConverter.GetBytes(command.Length)));
+        entries.WriteEntries(ReplaceCommands(log.EntriesAfter(keptThrough)));
         (previousLog, steps) = (log, 0);
         return new()
         {
@@ -63,19 +63,43 @@ internal sealed class StateSaver(RaftLog checkpointLog)
     public static LogEntries ReadEntries(Journals.SavedState state, int maxCommandBytes)
     {
         var zeros = System.Array.Empty<byte>();
-        return MapCommands(new ByteReader(state.Entries.Memory).ReadEntries(after: new(state.KeptThrough)), encoded =>
+        var entries = new ByteReader(state.Entries.Memory).ReadEntries(after: new(state.KeptThrough));
+        return [.. entries.Select(entry => entry.Payload is Payload.Command command ? entry with { Payload = Expand(command) } : entry)];
+
+        Payload.Command Expand(Payload.Command command)
         {
-            var length = encoded.Length == sizeof(int) ? BitConverter.ToInt32(encoded.Span) : -1;
+            var length = command.Bytes.Length == sizeof(int) ? BitConverter.ToInt32(command.Bytes.Span) : -1;
             if (length < 0 || length > maxCommandBytes) throw new InvalidFrameException("a saved command has an invalid length");
 
             if (length > zeros.Length) zeros = new byte[Math.Clamp(2L * zeros.Length, length, maxCommandBytes)];
-            return zeros.AsMemory(0, length);
-        });
+            return command with { Bytes = zeros.AsMemory(0, length) };
+        }
     }
 
-    private static LogEntries MapCommands(LogEntries entries, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> map) =>
-    [
-        .. entries.Select(entry =>
-            entry.Payload is Payload.Command command ? entry with { Payload = command with { Bytes = map(command.Bytes) } } : entry),
-    ];
+    /// <summary>Replaces the bytes of each command by their length. Packed commands stay packed, because there can be very many.</summary>
+    private static LogEntries ReplaceCommands(LogEntries entries)
+    {
+        var runs = new EntryRun[entries.RunCount];
+        for (var i = 0; i < runs.Length; i++)
+        {
+            var (first, packed) = entries.GetRun(i);
+            if (first.Payload is Payload.Command command)
+                first = first with { Payload = command with { Bytes = BitConverter.GetBytes(command.Bytes.Length) } };
+            runs[i] = new(first, packed is null ? null : ReplaceCommands(packed));
+        }
+
+        return new(runs.AsSeq(), entries.Count);
+    }
+
+    private static PackedCommands ReplaceCommands(PackedCommands packed)
+    {
+        var (lengths, boundaries) = (new byte[packed.Count * sizeof(int)], new int[packed.Count + 1]);
+        for (var i = 0; i < packed.Count; i++)
+        {
+            BitConverter.TryWriteBytes(lengths.AsSpan(boundaries[i]), packed[i].Length);
+            boundaries[i + 1] = boundaries[i] + sizeof(int);
+        }
+
+        return new(lengths, boundaries, packed.Keys);
+    }
 }

@@ -120,6 +120,22 @@ public sealed class PackedCommandsTests
         }
     }
 
+    [Theory, MemberData(nameof(Seeds))]
+    public void Saved_state_of_a_journal_has_the_same_entries_with_commands_of_zeros(int seed)
+    {
+        var entries = CreateEntries(seed, 2_000);
+        var state = new SingleNode().State with { Log = RaftLog.Empty.Append(entries) };
+
+        var read = StateSaver.ReadEntries(new StateSaver(RaftLog.Empty).Save(state), maxCommandBytes: 1 << 20);
+
+        Assert.Equal(entries.Select(Clear), read);
+
+        static LogEntry Clear(LogEntry entry) =>
+            entry.Payload is Payload.Command command
+                ? entry with { Payload = command with { Bytes = new byte[command.Bytes.Length] } }
+                : entry;
+    }
+
     /// <remarks>A journal records separate proposals, so its replay depends on this.</remarks>
     [Theory]
     [InlineData(1 << 20, 16_384, 1 << 20)]
