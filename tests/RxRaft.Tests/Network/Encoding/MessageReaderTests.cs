@@ -80,30 +80,32 @@ public sealed class MessageReaderTests
     }
 
     [Theory]
-    [InlineData("01 63 01", "an entry of kind 99, not 0 to 11")]
-    [InlineData("7f 0001", "127 items of at least 2 bytes, but only 2 bytes are left")]
-    [InlineData("01 0001 00", "1 bytes follow the last entry")]
-    [InlineData("01 01 110101 09 616263 01", "9 items of at least 1 bytes, but only 4 bytes are left")]
-    [InlineData("01 01 110101 03 616263", "a number is incomplete")]
-    [InlineData("01 02 0001 00 01 01", "a limit of 0 sessions, not 1 to 2147483647")]
-    [InlineData("01 0a 0161", "a NextCommand that follows no command")]
-    [InlineData("02 0001 0a 0161", "a NextCommand that follows no command")]
-    public void Append_with_invalid_entries_is_rejected(string entries, string expected) =>
-        AssertRejected(expected, Kind.AppendEntries, new AppendEntries(), FromHex(entries));
+    [InlineData("01 63 01", 2, "an entry of kind 99, not 0 to 11")]
+    [InlineData("7f 0001", 1, "127 items of at least 2 bytes, but only 2 bytes are left")]
+    [InlineData("01 0001 00", 3, "1 bytes follow the last entry")]
+    [InlineData("01 01 110101 09 616263 01", 6, "9 items of at least 1 bytes, but only 4 bytes are left")]
+    [InlineData("01 01 110101 03 616263", 9, "a number is incomplete")]
+    [InlineData("01 02 0001 00 01 01", 5, "a limit of 0 sessions, not 1 to 2147483647")]
+    [InlineData("01 0a 0161", 2, "a NextCommand that follows no command")]
+    [InlineData("02 0001 0a 0161", 4, "a NextCommand that follows no command")]
+    public void Append_with_invalid_entries_is_rejected(string entries, int offset, string expected) =>
+        AssertRejected(AtByte(offset, expected), Kind.AppendEntries, new AppendEntries(), FromHex(entries));
 
     [Fact]
     public void Append_beyond_the_last_index_is_rejected() => AssertRejected(
-        "1 entries after #18446744073709551615", Kind.AppendEntries, new AppendEntries { PrevLogIndex = ulong.MaxValue }, 1, 0, 1);
+        AtByte(1, "1 entries after #18446744073709551615"),
+        Kind.AppendEntries, new AppendEntries { PrevLogIndex = ulong.MaxValue }, 1, 0, 1);
 
     [Fact]
     public void Append_with_more_entries_than_a_frame_may_have_is_rejected() => AssertRejected(
-        "131073 entries; the maximum is 131072", Kind.AppendEntries, new AppendEntries(), [0x81, 0x80, 0x08, .. new byte[2 * 131_073]]);
+        AtByte(3, "131073 entries; the maximum is 131072"),
+        Kind.AppendEntries, new AppendEntries(), [0x81, 0x80, 0x08, .. new byte[2 * 131_073]]);
 
     [Fact]
     public void Message_with_invalid_values_is_rejected_with_these_values()
     {
         AssertRejected("Forward has 0 proposals: it must have at least 1", Kind.Forward, new Forward { Term = 1 }, 0);
-        AssertRejected("a Noop, which no client can propose", Kind.Forward, new Forward { Term = 1 }, 1, 0, 0);
+        AssertRejected(AtByte(3, "a Noop, which no client can propose"), Kind.Forward, new Forward { Term = 1 }, 1, 0, 0);
         AssertRejected("A lease report has all 1 and with_reads 2: 0 <= with_reads <= all <= one day must hold", Kind.TimeoutNow,
             new TimeoutNow { Leases = new() { All = 1, WithReads = 2 } });
         AssertRejected("TimeoutNow has an attachment of 3 bytes: it must have none", Kind.TimeoutNow, new TimeoutNow(), 1, 2, 3);
@@ -143,8 +145,10 @@ public sealed class MessageReaderTests
     private static void AssertRejected(string expected, Kind kind, Google.Protobuf.IMessage message, params byte[] attachment)
     {
         var failure = Assert.Throws<InvalidFrameException>(() => TestFrames.Decode(TestFrames.Encode(kind, message, attachment)));
-        Assert.EndsWith(expected, failure.Message, StringComparison.Ordinal);
+        Assert.Equal(expected, failure.Message);
     }
+
+    private static string AtByte(int offset, string problem) => $"The attachment is invalid at byte {offset}: {problem}";
 
     private static byte[] FromHex(string digits) => Convert.FromHexString(digits.Replace(" ", "", StringComparison.Ordinal));
 

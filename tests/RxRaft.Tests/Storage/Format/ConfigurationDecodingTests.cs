@@ -1,4 +1,5 @@
 using System.Linq;
+using System.Text.RegularExpressions;
 
 namespace RxRaft.Tests;
 
@@ -11,9 +12,8 @@ public sealed class ConfigurationDecodingTests
     {
         var (voterIds, newVoterIds, learnerIds) = (ParseIds(voters), ParseIds(newVoters), ParseIds(learners));
 
-        Assert.EndsWith($"a Configuration: Invalid configuration: {problem}",
-            Assert.Throws<InvalidFrameException>(() => DecodeFromAppendEntries(voterIds, newVoterIds, learnerIds)).Message,
-            StringComparison.Ordinal);
+        Assert.Matches($@"^The attachment is invalid at byte \d+: a Configuration: Invalid configuration: {Regex.Escape(problem)}$",
+            Assert.Throws<InvalidFrameException>(() => DecodeFromAppendEntries(voterIds, newVoterIds, learnerIds)).Message);
         Assert.Equal($"Invalid configuration: {problem}",
             Assert.Throws<InvalidFrameException>(() => DecodeFromInstallSnapshot(voterIds, newVoterIds, learnerIds)).Message);
         Assert.Contains($"a Configuration: Invalid configuration: {problem}",
