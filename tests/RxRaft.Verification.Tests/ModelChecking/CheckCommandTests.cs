@@ -17,6 +17,15 @@ public sealed class CheckCommandTests
     }
 
     [Fact]
+    public void Search_that_is_not_exhaustive_does_not_pass()
+    {
+        var (exitCode, output, _) = Run("--terms", "1", "--timeouts", "1", "--proposals", "0", "--states", "10");
+
+        Assert.Equal(1, exitCode);
+        Assert.Contains("not exhaustive", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Number_of_timeouts_is_the_number_of_terms_by_default() =>
         Assert.Equal(2, CommandLine.Parse("check", "--terms", "2").Bind(CheckArguments.Read).Match(read => read.Bounds.Timeouts, _ => 0));
 

@@ -10,7 +10,7 @@ internal static class CheckCommand
     private const string Description = """
         Explores every state that a cluster can reach within bounds (model checker), and reports the first violated property.
         Prints the progress every ten seconds, and the shortest trace to a violation as a transcript and a Mermaid diagram.
-        Exit codes: 0 no violation, 1 a violation, 2 invalid arguments.
+        Exit codes: 0 an exhaustive search without a violation, 1 a violation or a search that stopped early, 2 invalid arguments.
         """;
 
     public static Cli.Command Create() => new Cli.Command("check", Description).WithAction(
@@ -27,7 +27,7 @@ internal static class CheckCommand
             + $"liveness checked in {result.LivenessCheckedStates:N0} states; "
             + $"probability that a state was missed: at most {result.CollisionProbability:E1}"));
         output.WriteLine(result);
-        if (result.Counterexample.Case is not Counterexample violation) return ExitCode.Success;
+        if (result.Counterexample.Case is not Counterexample violation) return result.IsExhaustive ? ExitCode.Success : ExitCode.Failure;
 
         output.WriteLine();
         output.WriteLine(violation.Trace.ToTranscript());
