@@ -64,7 +64,7 @@ public sealed class PageTests
     {
         var packagePages = Page.All.Where(page => page.Path.EndsWith("/PACKAGE.md", StringComparison.Ordinal)).ToList();
 
-        Assert.Equal(14, packagePages.Count);
+        Assert.Equal(13, packagePages.Count);
         Assert.All(packagePages, page => Assert.Contains("](../../src/docs/", page.Text, StringComparison.Ordinal));
         AssertNone(packagePages.SelectMany(page => page.Links).Where(link => !Regex.IsMatch(link, @"^(https://|\.\./\.\./)")));
     }
