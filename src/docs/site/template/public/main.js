@@ -1,3 +1,5 @@
+import { SearchWorker } from "./search.js";
+
 // A static host sends source files as downloads, because it does not know their types.
 async function showAsText(event) {
   const link = event.target.closest("article a");
@@ -8,4 +10,9 @@ async function showAsText(event) {
   location.assign(URL.createObjectURL(new Blob([await response.text()], { type: "text/plain;charset=utf-8" })));
 }
 
-export default { start: () => document.addEventListener("click", showAsText) };
+export default {
+  start() {
+    window.Worker = SearchWorker;
+    document.addEventListener("click", showAsText);
+  },
+};
