@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Reactive.Linq;
+using Examples.Composing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -76,17 +77,17 @@ public sealed class NamedStateMachineExamples
     {
         // begin-snippet: named-state-machines-example-2
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"))
-            .AddStateMachine(new Warehouse())
-            .AddStateMachine(new NamedBank());
+            .AddStateMachine(new Ledger())
+            .AddStateMachine(new Exchange());
         // end-snippet
         using var host = builder.Build();
         await host.StartAsync();
-        var bank = host.Services.GetRequiredService<IRaftClient<Balances>>();
+        var exchange = host.Services.GetRequiredService<IRaftClient<Rates>>();
 
-        await bank.ProposeAsync(new Deposit("ada", 100));
+        await exchange.ProposeAsync(new SetRate("CHF", 1.07m));
 
-        Assert.Equal(100, await bank.ReadAsync(Bank.Total));
-        Assert.Equal(5, await host.Services.GetRequiredService<IRaftClient<Stock>>().ProposeAsync(new Receive("tea", 5)));
+        Assert.Equal(1.07m, (await exchange.ReadStateAsync()).ByCurrency["CHF"]);
+        Assert.Equal(70, await host.Services.GetRequiredService<IRaftClient<Accounts>>().ProposeAsync(new Transfer("ada", "bob", 30)));
     }
 
     [Fact]
@@ -113,18 +114,18 @@ public sealed class NamedStateMachineExamples
         var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithServices((_, services) =>
         {
             // begin-snippet: named-state-machines-alarm
-            services.AddRaft(section).AddStateMachine(new NamedBank(), bank => bank.AddAlarm(
-                new("BankIsFull"), states => states.Select(balances => balances.ByAccount.Count > 100 ? "Close old accounts" : null)));
+            services.AddRaft(section).AddStateMachine(new Exchange(), exchange => exchange.AddAlarm(
+                new("TooManyRates"), states => states.Select(rates => rates.ByCurrency.Count > 100 ? "Remove unused currencies" : null)));
             // end-snippet
         });
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        var client = cluster.GetClient<Balances>(cluster.Nodes[0]);
+        var client = cluster.GetClient<Rates>(cluster.Nodes[0]);
 
-        for (var i = 0; i <= 100; i++) cluster.Await(client.ProposeAsync(new Deposit($"account {i}", 1)));
+        for (var i = 0; i <= 100; i++) cluster.Await(client.ProposeAsync(new SetRate($"currency {i}", 1)));
         cluster.RunFor(TimeSpan.FromSeconds(3));
 
-        Assert.Contains(cluster[cluster.Nodes[0]].Status.Alarms, alarm => alarm.Kind.Name == "BankIsFull");
+        Assert.Contains(cluster[cluster.Nodes[0]].Status.Alarms, alarm => alarm.Kind.Name == "TooManyRates");
     }
 
     private static HostApplicationBuilder CreateBuilder(string address)
@@ -138,15 +139,23 @@ public sealed class NamedStateMachineExamples
     }
 
     // begin-snippet: named-state-machines-example
-    public sealed class NamedBank : RaftStateMachine<Balances>
-    {
-        public override string Name => "bank";
+    public sealed record Rates(ImmutableDictionary<string, decimal> ByCurrency);
 
-        public override Balances InitialState => new(ImmutableDictionary<string, long>.Empty);
+    [RaftCommand("set-rate")]
+    public sealed record SetRate(string Currency, decimal Rate) : ICommand<Rates, bool>
+    {
+        public (Rates, bool) Apply(Rates rates, ApplyContext context) => (new(rates.ByCurrency.SetItem(Currency, Rate)), true);
+    }
+
+    public sealed class Exchange : RaftStateMachine<Rates>
+    {
+        public override string Name => "exchange";
+
+        public override Rates InitialState => new(ImmutableDictionary<string, decimal>.Empty);
 
         // Optional: the tables that operators see.
-        public override IEnumerable<StateTable> Describe(Balances balances, DateTimeOffset now) =>
-            [new("accounts", ["name", "balance"], balances.ByAccount.Select(pair => new[] { pair.Key, $"{pair.Value}" }))];
+        public override IEnumerable<StateTable> Describe(Rates rates, DateTimeOffset now) =>
+            [new("rates", ["currency", "rate"], rates.ByCurrency.Select(pair => new[] { pair.Key, $"{pair.Value}" }))];
     }
     // end-snippet
 

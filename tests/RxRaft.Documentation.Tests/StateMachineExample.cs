@@ -3,7 +3,6 @@ using RxRaft;
 
 namespace Examples;
 
-// begin-snippet: guides-bank-in-examples
 public sealed record Balances(ImmutableDictionary<string, long> ByAccount)
 {
     public long Of(string account) => ByAccount.GetValueOrDefault(account);
@@ -27,7 +26,6 @@ public sealed class Bank : RaftStateMachine<Balances>
 
     public override Balances InitialState => new(ImmutableDictionary<string, long>.Empty);
 }
-// end-snippet
 
 public sealed class StateMachineExample
 {
@@ -46,11 +44,9 @@ public sealed class StateMachineExample
 
         foreach (var node in nodes)
         {
-            // begin-snippet: guides-bank-in-examples-2
             var bank = node.GetClient<Balances>();
             long balance = await bank.ProposeAsync(new Deposit("ada", 100));        // applied exactly once; call any node
             long seen    = await bank.ReadAsync(Bank.Balance.For("ada"));           // linearizable: never stale
-            // end-snippet
             Assert.Equal(balance, seen);
         }
 
