@@ -47,7 +47,7 @@ internal sealed partial class AuditLog(ILoggerFactory loggers) : IEndpointFilter
         }
     }
 
-    [LoggerMessage(4, LogLevel.Warning, "{Client} at {Address} was refused, because it is no operator", EventName = "OperatorRefused")]
+    [LoggerMessage(4, LogLevel.Warning, "{Client} at {Address} was refused, because it is not an operator", EventName = "OperatorRefused")]
     public partial void LogStranger(string client, IPAddress? address);
 
     [LoggerMessage(3, LogLevel.Information, "{Author} has requested {Request}: {Outcome}", EventName = "OperatorRequest")]

@@ -67,7 +67,7 @@ internal sealed class DataEndpoints(RaftOperations operations, RaftSettings? set
     public Task<IResult> UndoSettings(string revision, HttpRequest request, CancellationToken aborted) =>
         long.TryParse(revision, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? ApplyAsync(new SettingsCommand.Undo(number, AuditLog.GetAuthor(request)), aborted)
-            : throw new BadHttpRequestException("The revision is no number: name one that the history shows");
+            : throw new BadHttpRequestException("The revision is not a number: name a revision that the history shows");
 
     public async Task<IResult> RevokeLease(HttpRequest request, CancellationToken aborted)
     {

@@ -13,8 +13,8 @@ public sealed record RaftEndpointOptions
     public string? OperatorPolicy { get; init; }
 
     /// <summary>
-    /// The name of the authorization policy for reading the tables and the jobs, also on the dashboard. They show data, such as
-    /// the names of locks and the values of settings. By default the <see cref="OperatorPolicy"/>; without either, they are not shown.
+    /// The name of the authorization policy for reading the tables and the jobs, also on the dashboard. They show data, such as the names
+    /// of locks and the values of settings. Default: the <see cref="OperatorPolicy"/>. Without either policy, the data is not shown.
     /// </summary>
     public string? DataPolicy { get => field ?? OperatorPolicy; init; }
 

@@ -11,7 +11,7 @@ using RxRaft.AspNetCore;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>Adds the endpoints for operators, the feed for browsers, and the answers to requests that the cluster cannot serve.</summary>
+/// <summary>Adds the endpoints for operators, the change feed for browsers, and problem details for failed Raft requests.</summary>
 public static class RaftEndpointRouteBuilderExtensions
 {
     /// <summary>The key under which RxRaft.Orleans registers its state machine in a silo.</summary>
@@ -27,8 +27,9 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <summary>Lets the endpoints of <see cref="MapRaft"/> and the dashboard answer while hosted services start.</summary>
     /// <param name="builder">An application on Kestrel. Call this after <c>UseKestrel</c>, if you use that.</param>
     /// <remarks>
-    /// An operator needs that when a hosted service waits for a quorum, as an Orleans silo does. The web server then starts before all
-    /// hosted services, so your middleware and policies must work without them. Other requests get 503 until the server's usual turn.
+    /// Operators need this when a hosted service waits for a quorum, as an Orleans silo does. The web server then starts before all hosted
+    /// services, so your middleware and policies must work without those services. All other requests, including health checks, get 503
+    /// until the server would normally have started.
     /// </remarks>
     public static WebApplicationBuilder UseRaftEarlyStart(this WebApplicationBuilder builder)
     {
@@ -112,8 +113,9 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <summary>Adds the page <c>/raft/dashboard</c>: leader, members, problems, elections, and ten minutes of latency and lag.</summary>
     /// <param name="app">An application whose services contain a node (<c>AddRaft</c>). It needs no other services or middleware.</param>
     /// <param name="options">
-    /// The page is below their <see cref="RaftEndpointOptions.Path"/>, and their <see cref="RaftEndpointOptions.StatusPolicy"/> protects
-    /// it. Without such a policy, it needs the same authorization as the status of <see cref="MapRaft"/>.
+    /// The page is below <see cref="RaftEndpointOptions.Path"/>, and <see cref="RaftEndpointOptions.StatusPolicy"/> protects it. Without
+    /// that policy, the page needs the same authorization as the status of <see cref="MapRaft"/>. The page does not inherit
+    /// <c>RequireHost</c> or your own filters from <see cref="MapRaft"/>.
     /// </param>
     /// <returns>Applies conventions, such as <c>RequireAuthorization</c>, to the page and its files.</returns>
     /// <exception cref="InvalidOperationException">There is no node, or the named policy does not exist.</exception>
@@ -146,7 +148,7 @@ public static class RaftEndpointRouteBuilderExtensions
         return all;
     }
 
-    /// <summary>Serves the feed of the application's <see cref="IRaftClient{TState}"/> as server-sent events.</summary>
+    /// <summary>Serves the change feed of the application's <see cref="IRaftClient{TState}"/> as server-sent events.</summary>
     /// <typeparam name="TState">The state of the state machine.</typeparam>
     /// <param name="app">An application whose services contain a node or a client with this state machine.</param>
     /// <param name="pattern">The route of the <c>GET</c> endpoint, for a browser's <c>EventSource</c>.</param>
@@ -156,10 +158,10 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <exception cref="InvalidOperationException">The services contain neither such a node nor such a client.</exception>
     /// <remarks>
     /// <para>
-    /// Data is written with the application's JSON options, to which the converters of the state machine are added.
-    /// The id of each event is its <see cref="FeedPosition"/>, so a browser that
-    /// reconnects continues at any node, with its <c>Last-Event-ID</c>. A first request can name a position with <c>?after=</c>. The event
-    /// <c>caught-up</c> follows about once a second while the feed is current. A browser that reads too slowly gets a reset.
+    /// Data is written with the application's JSON options and the converters of the state machine. The id of each event is its
+    /// <see cref="FeedPosition"/>, so a browser that reconnects continues at any node, with its <c>Last-Event-ID</c>. A first request can
+    /// name a position with <c>?after=</c>. The event <c>caught-up</c> follows about once a second while the change feed is current. A
+    /// browser that reads too slowly gets a reset.
     /// </para>
     /// <para>
     /// The response ends, so that the browser reconnects, when the host stops, when the caller's credentials expire, and when the feed has
@@ -169,7 +171,7 @@ public static class RaftEndpointRouteBuilderExtensions
     /// </para>
     /// <para>
     /// After <c>AddRaftClient</c>, all callers share one subscription and one copy of the state. The first reset may then be up to a minute
-    /// old, and is followed at once by the commands since.
+    /// old, and is followed at once by the commands that were applied since then.
     /// </para>
     /// </remarks>
     public static IEndpointConventionBuilder MapRaftFeed<TState>(
@@ -193,14 +195,14 @@ public static class RaftEndpointRouteBuilderExtensions
         }
     }
 
-    /// <summary>Serves any feed as server-sent events, for example one that a remote client lets the nodes filter.</summary>
+    /// <summary>Serves any change feed as server-sent events, for example a feed that the nodes filter for a remote client.</summary>
     /// <param name="app">The application.</param>
     /// <param name="pattern">The route of the <c>GET</c> endpoint, for a browser's <c>EventSource</c>.</param>
-    /// <param name="read">Starts the feed of a request after a position, or with a reset if that is null. It must obey the token.</param>
+    /// <param name="read">Starts the change feed after a position, or with a reset if the position is null. It must obey the token.</param>
     /// <param name="reset">Returns what this caller may see of the state: the data of the event <c>reset</c>, which is always sent.</param>
     /// <param name="applied">Returns what this caller may see of a command: the data of the event <c>applied</c>. Null skips it.</param>
     /// <returns>Applies conventions, such as <c>RequireAuthorization</c>, to the endpoint.</returns>
-    /// <remarks>The events and the end of the response are those of the overload without <paramref name="read"/>.</remarks>
+    /// <remarks>The events and the end of the response are the same as in the overload without <paramref name="read"/>.</remarks>
     public static IEndpointConventionBuilder MapRaftFeed<TState>(
         this IEndpointRouteBuilder app, [StringSyntax("Route")] string pattern,
         Func<HttpContext, FeedPosition?, CancellationToken, IAsyncEnumerable<FeedItem<TState>>> read,
@@ -211,11 +213,12 @@ public static class RaftEndpointRouteBuilderExtensions
         return MapFeed(app, pattern, (http, start, end) => read(http, start.After, end), reset, applied);
     }
 
-    /// <summary>Answers with problem details (RFC 9457) when a later part of the pipeline lets a failed Raft request escape.</summary>
+    /// <summary>Answers with problem details (RFC 9457) when later middleware or an endpoint throws for a failed Raft request.</summary>
     /// <param name="app">The application. Call this after <c>UseExceptionHandler</c>, if you use that.</param>
     /// <remarks>
-    /// A <see cref="RaftRequestException"/> becomes 503, or 413 for a command that is too large. The member <c>outcome</c> is
-    /// <c>Rejected</c>, with the <see cref="RejectionCause"/> in <c>cause</c>, or <c>Unknown</c>: then the command may still be applied.
+    /// A <see cref="RaftRequestException"/> becomes 503, 413 for a command that is too large, or 422 for a request that the caller must
+    /// correct. The member <c>outcome</c> is <c>Rejected</c>, with the <see cref="RejectionCause"/> in <c>cause</c>; <c>Unavailable</c>, if
+    /// the request had no effect; or <c>Unknown</c>, if the command may still be applied.
     /// A <see cref="ResultLostException"/> becomes 409 with the outcome <c>Applied</c>, because clients repeat requests after 5xx.
     /// The exception's message is logged, but not sent: it can describe the cluster, and quote the data of other callers.
     /// </remarks>

@@ -13,8 +13,8 @@ public static class RaftOperatorServerExtensions
     /// The server uses the certificates of the node, and admits only nodes, and clients that <see cref="RaftOptions.Clients"/> names as
     /// operators. Without TLS it admits nobody, except callers on this machine in the environment Development. The probes
     /// <c>/live</c>, <c>/ready</c> and <c>/can-stop</c> are open, and answer only with a status code. The first two run the
-    /// application's health checks with the tags <c>live</c> and <c>ready</c>, to which those of the node are added. The server shares no
-    /// middleware with the application, and answers also while that waits for a quorum. A simulation leaves it out.
+    /// application's health checks with the tags <c>live</c> and <c>ready</c>, including the node's checks. The server shares no middleware
+    /// with the application, and answers even while the application waits for a quorum. A simulation leaves the server out.
     /// </remarks>
     public static RaftBuilder AddOperatorServer(this RaftBuilder builder)
     {

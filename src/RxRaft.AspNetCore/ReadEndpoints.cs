@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RxRaft.AspNetCore;
 
-/// <summary>Serves the feed and the queries of a state machine to operators, as lines of JSON.</summary>
+/// <summary>Serves the change feed and the queries of a state machine to operators, as lines of JSON.</summary>
 /// <remarks>
 /// An empty line says that the node is still current. If a response cannot continue, its last line has the member <c>error</c>.
 /// </remarks>
@@ -25,7 +25,7 @@ internal sealed class ReadEndpoints(RaftOperations operations)
         if (!int.TryParse(last ?? $"{int.MaxValue}", NumberStyles.None, CultureInfo.InvariantCulture, out var count))
             throw new BadHttpRequestException($"last is '{last}': it must be a number of commands, such as 20");
         if (!FeedPosition.TryParse(after, out var position) && after is not null)
-            throw new BadHttpRequestException($"after is '{after}': it must be the position of a command in the feed");
+            throw new BadHttpRequestException($"after is '{after}': it must be the position of a command in the change feed");
 
         var follows = ParseFollow(follow);
         AuditLog.RecordBody(http.Request, stateMachine);

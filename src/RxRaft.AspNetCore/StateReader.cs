@@ -133,7 +133,7 @@ internal sealed class StateReader<TState>(StateMachineNode<TState> node) : State
     {
         ResetCause.Upgrade => $"A migration or a restore has changed the state at entry {index.Value}.",
         ResetCause.TooOld =>
-            $"Commands are missing here, because the node no longer retains them. The feed continues after entry {index.Value}.",
+            $"Commands are missing here, because the node no longer retains them. The change feed continues after entry {index.Value}.",
         _ => $"The cluster was restored or re-created. Its retained history begins after entry {index.Value}.",
     };
 

@@ -14,9 +14,9 @@ public static class RaftClusterExtensions
     /// <summary>Runs a project several times, as the nodes of one cluster on loopback. Their data survives restarts.</summary>
     /// <typeparam name="TProject">A project that calls <c>AddRaft</c> with a configuration section.</typeparam>
     /// <param name="builder">The app host.</param>
-    /// <param name="name">Of the cluster and its resource. The nodes are the resources <c>name-1</c>, <c>name-2</c> and so on.</param>
+    /// <param name="name">The name of the cluster and its resource. The nodes are named <c>name-1</c>, <c>name-2</c> and so on.</param>
     /// <param name="nodes">The number of nodes, at least 1. Delete the data before you lower it.</param>
-    /// <param name="dataDirectory">Gets a folder for each node. Relative to the app host; by default <c>obj/rxraft</c>.</param>
+    /// <param name="dataDirectory">The parent of each node's folder, relative to the app host. Default: <c>obj/rxraft</c>.</param>
     /// <param name="section">Path of the configuration section that the project passes to <c>AddRaft</c>.</param>
     /// <exception cref="ArgumentException">The name, the number of nodes or the section is invalid.</exception>
     /// <exception cref="NotSupportedException">The app host publishes a deployment.</exception>
@@ -49,7 +49,7 @@ public static class RaftClusterExtensions
 
     /// <summary>Configures the project of each node, for example with a reference to a database or a health check.</summary>
     /// <param name="cluster">From <see cref="AddRaftCluster"/>.</param>
-    /// <param name="configure">Called at once for each node. Its environment variables replace those of the cluster.</param>
+    /// <param name="configure">Called at once for each node. Environment variables that it sets replace the cluster's variables.</param>
     /// <exception cref="InvalidOperationException">A node was given replicas.</exception>
     public static IResourceBuilder<RaftClusterResource> ConfigureNodes(
         this IResourceBuilder<RaftClusterResource> cluster, Action<IResourceBuilder<ProjectResource>> configure)
@@ -67,7 +67,7 @@ public static class RaftClusterExtensions
     /// <summary>Gives a client the name of the cluster and the addresses of all nodes.</summary>
     /// <param name="client">A project or an executable that calls <c>AddRaftClient</c> with a configuration section.</param>
     /// <param name="cluster">From <see cref="AddRaftCluster"/>.</param>
-    /// <param name="section">Path of that section. A client of several clusters needs one for each.</param>
+    /// <param name="section">The path of that section. A client of several clusters needs one section for each cluster.</param>
     /// <exception cref="ArgumentException">The section is empty, or the client is a container.</exception>
     public static IResourceBuilder<TClient> WithReference<TClient>(
         this IResourceBuilder<TClient> client, IResourceBuilder<RaftClusterResource> cluster, string section = DefaultSection)

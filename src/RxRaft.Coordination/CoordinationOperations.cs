@@ -7,15 +7,15 @@ namespace RxRaft.Coordination;
 /// <summary>What operators can do with leases and settings. Nothing here checks permissions: the caller must.</summary>
 public static class CoordinationOperations
 {
-    /// <summary>Ends one lock, or the lease of a worker's process, such as one that hangs. <c>rxraft tables</c> shows the ids.</summary>
-    /// <param name="operations">Those of any node.</param>
+    /// <summary>Revokes one lock, or the lease of a worker's process, such as one that hangs. <c>rxraft tables</c> shows the ids.</summary>
+    /// <param name="operations">The operations of any node.</param>
     /// <param name="stateMachine">The name of a state machine with leases, such as <c>locks</c> or <c>workers</c>.</param>
-    /// <param name="lease">Its id.</param>
+    /// <param name="lease">The id of the lock or the lease.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The request has failed, or there is no such lease.</exception>
     /// <remarks>
-    /// The holder loses it by its next renewal. The next holder starts only when the old one has released it, or when it has expired, so
-    /// at most about one lifetime after this returns. Work that ignores its token is then kept out only by the fencing token.
+    /// The holder loses the lease by its next renewal. The next holder starts only when the old holder has released the lease, or when the
+    /// lease has expired: at most about one lifetime after this returns. Only the fencing token then stops work that ignores cancellation.
     /// A process that loses the lease of a singleton service with <see cref="OnLeaseLost.Exit"/> exits.
     /// </remarks>
     public static async Task RevokeLeaseAsync(

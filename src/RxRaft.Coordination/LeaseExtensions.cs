@@ -18,8 +18,8 @@ public static class LeaseExtensions
 
     /// <summary>Adds a state machine, serves it to remote clients, and adds a <see cref="LeaseKeeper"/> with its name as the key.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
-    /// <param name="stateMachine">Every node must add it.</param>
-    /// <param name="options">For the leases of this process; null for those of another call, or else the defaults.</param>
+    /// <param name="stateMachine">The state machine. Every node must add it.</param>
+    /// <param name="options">The lease options of this process. Null uses the options of another call, or else the defaults.</param>
     /// <param name="configure">Adds outboxes, alarms and a drain. Called at once for a node; for a client, only by its local voter.</param>
     /// <exception cref="ArgumentException">The number of renewals is out of range.</exception>
     /// <exception cref="InvalidOperationException">Another call has passed other options, or another instance with this state.</exception>

@@ -11,23 +11,24 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RaftJobExtensions
 {
     /// <summary>Adds a job that runs on a schedule, in one of the live processes that have added it.</summary>
-    /// <typeparam name="T">Resolved anew for each attempt. Registered as scoped unless the application has done that before.</typeparam>
+    /// <typeparam name="T">The job, resolved again for each attempt. Registered as scoped unless it is already registered.</typeparam>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="name">Identifies the job in the cluster. 1 to 64 ASCII letters, digits, dots, hyphens and underscores.</param>
     /// <param name="cron">
-    /// Minute, hour, day, month and weekday, as Cronos reads them. With six fields, the first is seconds. What Unix cron, Quartz and Cronos
-    /// read in different ways is refused, such as a day together with a weekday.
+    /// Minute, hour, day, month and weekday, in the syntax of Cronos. With six fields, the first is seconds. An expression is refused if
+    /// Unix cron, Quartz and Cronos read it differently, for example if it has both a day and a weekday.
     /// </param>
     /// <param name="timeZone">
-    /// By default UTC. A time that the clocks skip is due when they jump. A time that they repeat is due once, unless the second, minute or
-    /// hour is <c>*</c>, a range or a step.
+    /// By default UTC. If daylight saving time skips the scheduled time, the job is due when the clocks jump. If the scheduled time occurs
+    /// twice, the job is due only the first time, unless the second, minute or hour is <c>*</c>, a range or a step.
     /// </param>
     /// <param name="configure">Sets retries, deadlines, a progress timeout or a health check. Called at once.</param>
     /// <exception cref="ArgumentException">An argument is invalid, or the name was already used in this process.</exception>
     /// <remarks>
-    /// Runs do not overlap, unless a process is paused beyond its lease or ignores its token: so let your store check the fencing token.
-    /// Of the occurrences that were missed in an outage or during a long run, only the latest is run. This calls <c>AddWorkers</c>, which
-    /// every node needs too.
+    /// Attempts do not overlap, unless a process is paused beyond its lease or ignores cancellation. So let your store check the fencing
+    /// token. If occurrences were missed in an outage or during a long attempt, only the latest one is executed. The schedule and the
+    /// options of the job's current owner apply, so they can alternate while two releases run side by side. This method calls
+    /// <c>AddWorkers</c>, which every node must call too.
     /// </remarks>
     public static RaftBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
         this RaftBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, Action<JobOptions>? configure = null)

@@ -12,7 +12,7 @@ public static class RaftJobOperations
     private const int MaxYear = 2_400;
 
     /// <summary>Returns all jobs in the order of their names. The read is linearizable.</summary>
-    /// <param name="operations">Those of any node.</param>
+    /// <param name="operations">The operations of any node.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The request has failed.</exception>
     public static async Task<IReadOnlyList<JobStatus>> GetJobsAsync(
@@ -23,38 +23,38 @@ public static class RaftJobOperations
         return [.. GetJobs(operations.Node)];
     }
 
-    /// <summary>Runs a job now, also if it is paused. If an occurrence waits for a retry, that one gets an attempt.</summary>
-    /// <param name="operations">Those of any node.</param>
-    /// <param name="name">As it was passed to <c>AddJob</c>.</param>
-    /// <param name="author">The operator's name. The history shows it for manual runs and for skipped occurrences.</param>
+    /// <summary>Runs a job now, even if it is paused. If an occurrence is waiting for a retry, that occurrence gets the attempt.</summary>
+    /// <param name="operations">The operations of any node.</param>
+    /// <param name="name">The name that was passed to <c>AddJob</c>.</param>
+    /// <param name="author">The operator's name. The history shows it for manual executions and for skipped occurrences.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The request has failed, there is no such job, or it is running.</exception>
-    /// <remarks>It does not wait for the run. If the run completes, an earlier occurrence that still waits is skipped.</remarks>
+    /// <remarks>Does not wait for the execution. If the execution completes, an earlier occurrence that still waits is skipped.</remarks>
     public static Task RunJobAsync(
         this RaftOperations operations, string name, string author, CancellationToken cancellationToken = default) =>
         ControlAsync(operations, name, new JobAction.Run(), author, cancellationToken);
 
-    /// <summary>Lets a job start no attempt until it is resumed. A running one continues. Occurrences meanwhile are skipped.</summary>
+    /// <summary>Pauses a job until it is resumed. A running attempt continues. Occurrences during the pause are skipped.</summary>
     /// <inheritdoc cref="RunJobAsync" path="/param"/>
     /// <exception cref="RaftRequestException">The request has failed, or there is no such job.</exception>
     public static Task PauseJobAsync(
         this RaftOperations operations, string name, string author, CancellationToken cancellationToken = default) =>
         ControlAsync(operations, name, new JobAction.Pause(), author, cancellationToken);
 
-    /// <summary>Ends the pause of a job. It continues with an occurrence that it had begun, or else with the next one.</summary>
+    /// <summary>Resumes a paused job. The job continues with an occurrence that it had begun, or else with the next occurrence.</summary>
     /// <inheritdoc cref="RunJobAsync" path="/param"/>
     /// <exception cref="RaftRequestException">The request has failed, or there is no such job.</exception>
     public static Task ResumeJobAsync(
         this RaftOperations operations, string name, string author, CancellationToken cancellationToken = default) =>
         ControlAsync(operations, name, new JobAction.Resume(), author, cancellationToken);
 
-    /// <summary>Skips one occurrence of a job, and cancels its attempt if it has one. All others stay as they are.</summary>
-    /// <param name="operations">Those of any node.</param>
-    /// <param name="name">As it was passed to <c>AddJob</c>.</param>
-    /// <param name="occurrence">The current or the next one. For one that was given up or too late, this only ends the alarm.</param>
-    /// <param name="author">The operator's name. The history shows it for manual runs and for skipped occurrences.</param>
+    /// <summary>Skips one occurrence of a job, and cancels its attempt if it has one. Other occurrences are not affected.</summary>
+    /// <param name="operations">The operations of any node.</param>
+    /// <param name="name">The name that was passed to <c>AddJob</c>.</param>
+    /// <param name="occurrence">The current or next occurrence. If it was given up or was too late, this only ends the alarm.</param>
+    /// <param name="author">The operator's name. The history shows it for manual executions and for skipped occurrences.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RaftRequestException">The request has failed, there is no such job or occurrence, or that is completed.</exception>
+    /// <exception cref="RaftRequestException">The request has failed, or there is no such job or uncompleted occurrence.</exception>
     public static async Task SkipJobAsync(
         this RaftOperations operations, string name, DateTimeOffset occurrence, string author,
         CancellationToken cancellationToken = default)
@@ -67,8 +67,8 @@ public static class RaftJobOperations
     }
 
     /// <summary>Removes a job that no process has any more, with its history and its alarms.</summary>
-    /// <param name="operations">Those of any node.</param>
-    /// <param name="name">As it was passed to <c>AddJob</c>.</param>
+    /// <param name="operations">The operations of any node.</param>
+    /// <param name="name">The name that was passed to <c>AddJob</c>.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The request has failed, there is no such job, or a process still has it.</exception>
     public static Task RemoveJobAsync(this RaftOperations operations, string name, CancellationToken cancellationToken = default) =>

@@ -14,25 +14,26 @@ public static class RaftSettingsExtensions
     /// <summary>Makes the settings of the cluster the last source of the configuration, and adds <see cref="RaftSettings"/>.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>. Every node must add the settings.</param>
     /// <param name="sections">The only sections, such as <c>Limits</c>, that the cluster may override here. By default all.</param>
-    /// <param name="configuration">Gets the source. By default the <see cref="IConfiguration"/> of the host.</param>
+    /// <param name="configuration">The configuration that gets the source. By default the host's <see cref="IConfiguration"/>.</param>
     /// <param name="startTimeout">
-    /// How long the start of the host waits for the current settings; by default without a limit. It then continues with those that any
-    /// node in reach has, which may be old, or with none.
+    /// How long the start of the host waits for the current settings. By default there is no limit. After the timeout, the host starts with
+    /// the settings of any reachable node, which may be old. If no node answers, the host starts with its local configuration only.
     /// </param>
     /// <exception cref="InvalidOperationException">The services already contain settings.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is negative, or longer than a day.</exception>
     /// <remarks>
-    /// A change that the options of a node reject is refused. A running process whose options reject a change keeps its values, and reports
-    /// that; its check <c>raft-settings</c>, with the tag <c>ready</c>, is then degraded, as it is during an outage. A starting process
-    /// takes the current values, or fails if its options reject them. Listeners run outside the node, one change at a time. With
+    /// The cluster refuses a change that the options of a node reject. If the options of a running process reject a change, the process
+    /// keeps its values and reports the rejection. Its health check <c>raft-settings</c>, with the tag <c>ready</c>, is then degraded, as
+    /// it is during an outage. A starting process takes the current values, or fails if its options reject them. Listeners run outside the
+    /// node, one change at a time. If changes follow each other quickly, a process may get only the last one. With
     /// <c>RaftSettings:Ignore=true</c> in its local configuration, a process takes no settings from the cluster.
     /// The cluster always refuses the sections <c>AllowedHosts</c>, <c>Authentication</c>, <c>ForwardedHeaders_Enabled</c>,
     /// <c>Http_Ports</c>, <c>Https_Port</c>, <c>Https_Ports</c>, <c>Kestrel</c>, <c>Raft</c>, <c>RaftClient</c>, <c>RaftSettings</c> and
     /// <c>Urls</c>, and everything in <c>Logging</c> except the levels.
     /// <para>
-    /// It replaces the default <see cref="IOptionsFactory{TOptions}"/>, so that options see whole changes, and the default
+    /// This method replaces the default <see cref="IOptionsFactory{TOptions}"/>, so that options see whole changes, and the default
     /// <see cref="IOptionsMonitor{TOptions}"/>, so that a reload of the settings never makes options throw. It also replaces the default
-    /// <see cref="IOptions{TOptions}"/>, so that it keeps no value that was only tried.
+    /// <see cref="IOptions{TOptions}"/>, so that options never keep the values of a change that was only being validated.
     /// </para>
     /// </remarks>
     public static RaftBuilder AddSettings(
@@ -87,7 +88,7 @@ public static class RaftSettingsExtensions
     {
         configuration ??= services.GetService<IConfiguration>() as IConfigurationManager ?? throw new InvalidOperationException(
             "The configuration of this host takes no further source: use Host.CreateApplicationBuilder or WebApplication.CreateBuilder, "
-            + "or pass a ConfigurationManager to AddSettings and bind your options to that");
+            + "or pass a ConfigurationManager to AddSettings and bind your options to that manager");
         var provider = services.GetRequiredService<SettingsProvider>();
         configuration.Add(provider);
 

@@ -13,22 +13,22 @@ public static class RaftSingletonExtensions
     /// <summary>Adds a hosted service whose start waits until this replica is the active one. Replaces <c>AddHostedService</c>.</summary>
     /// <typeparam name="T">
     /// A <see cref="BackgroundService"/> or any other hosted service. It can inject <see cref="RxRaft.WorkContext"/> for its fencing token.
-    /// Not that of a scheduler such as Quartz, whose next owner would repeat or miss occurrences: use <c>AddJob</c> for each of its jobs.
+    /// Do not pass a scheduler such as Quartz, because its next owner would repeat or miss occurrences. Call <c>AddJob</c> for each job.
     /// </typeparam>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
-    /// <param name="onLeaseLost">Whether the service restarts, or its process exits. All services with one name need the same.</param>
+    /// <param name="onLeaseLost">Whether the service restarts, or its process exits. Services with the same name must agree.</param>
     /// <param name="name">
-    /// Services with one name run together, in one replica. 1 to 64 ASCII letters, digits, dots, hyphens and underscores. By default
+    /// Services with the same name run together, in one replica. 1 to 64 ASCII letters, digits, dots, hyphens and underscores. By default
     /// <see cref="IHostEnvironment.ApplicationName"/>.
     /// </param>
     /// <param name="configure">Sets a health check or a progress timeout. Called at once.</param>
     /// <exception cref="ArgumentException">
-    /// The choice or the name is invalid, or the type was already added under that name with other options.
+    /// <paramref name="onLeaseLost"/> or the name is invalid, or the type was already added under that name with other options.
     /// </exception>
     /// <remarks>
-    /// The start of the host throws an <see cref="InvalidOperationException"/> if the type would also run as a plain hosted service, if the
-    /// services of one name differ in their choice, or if a process with a node has chosen <see cref="OnLeaseLost.Exit"/>. This calls
-    /// <c>AddWorkers</c>, which every node needs too.
+    /// The start of the host throws an <see cref="InvalidOperationException"/> if the type would also run as a plain hosted service, if
+    /// services with the same name differ in <paramref name="onLeaseLost"/>, or if a process with a node has chosen
+    /// <see cref="OnLeaseLost.Exit"/>. This method calls <c>AddWorkers</c>, which every node must call too.
     /// </remarks>
     public static RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
         this RaftBuilder builder, OnLeaseLost onLeaseLost, string? name = null, Action<WorkOptions>? configure = null)
@@ -45,17 +45,17 @@ public static class RaftSingletonExtensions
         return builder;
     }
 
-    /// <summary>Makes singleton services of all hosted services that a function registers, such as those of a message bus.</summary>
+    /// <summary>Turns all hosted services that a function registers into singleton services, as for a message bus.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="onLeaseLost">Usually <see cref="OnLeaseLost.Exit"/>, because few libraries can start twice in one process.</param>
-    /// <param name="register">Called at once, with the application's services. All else that it adds stays as it is.</param>
-    /// <param name="name">Services with one name run together, in one replica. By default the name of the application.</param>
+    /// <param name="register">Called at once, with the application's services. Other services that it adds are left unchanged.</param>
+    /// <param name="name">Services with the same name run together, in one replica. By default the name of the application.</param>
     /// <param name="configure">Sets a health check or a progress timeout for each of the services. Called at once.</param>
     /// <exception cref="ArgumentException">
-    /// The choice or the name is invalid. Or the function adds no hosted service, or one of RxRaft. Or the services should restart, but one
-    /// is registered as a factory or an instance, which might return the old service.
+    /// <paramref name="onLeaseLost"/> or the name is invalid. Or the function adds no hosted service, or adds a hosted service of RxRaft.
+    /// Or the services should restart, but one is registered as a factory or an instance, which might return the old service.
     /// </exception>
-    /// <remarks>The rules are those of <c>AddSingletonService</c>. Each service keeps its place in the order of the host.</remarks>
+    /// <remarks>The rules of <c>AddSingletonService</c> apply. Each service keeps its place in the order of the hosted services.</remarks>
     public static RaftBuilder AddSingletonServices(
         this RaftBuilder builder, OnLeaseLost onLeaseLost, Action<IServiceCollection> register, string? name = null,
         Action<WorkOptions>? configure = null)
@@ -79,7 +79,7 @@ public static class RaftSingletonExtensions
     {
         if (name is not null) WorkerRegistration.RequireName(name);
         if (!Enum.IsDefined(onLeaseLost))
-            throw new ArgumentException($"{onLeaseLost} is no choice: pass OnLeaseLost.Restart or OnLeaseLost.Exit", nameof(onLeaseLost));
+            throw new ArgumentException($"{onLeaseLost} is not valid: pass OnLeaseLost.Restart or OnLeaseLost.Exit", nameof(onLeaseLost));
 
         var services = builder.AddWorkers().Services;
         if (services.Any(one => one.ServiceType == typeof(SingletonGroups))) return services;

@@ -16,7 +16,7 @@ public static class RaftWorkersExtensions
 {
     /// <summary>Adds the state machine <c>workers</c>. Services can inject <see cref="RaftWorkers"/>. Every node must call this.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
-    /// <param name="options">For the members in this process; null for those of another call, or else the defaults.</param>
+    /// <param name="options">The lease options of this process. Null uses the options of another call, or else the defaults.</param>
     /// <exception cref="InvalidOperationException">Another call has passed other options.</exception>
     /// <remarks>The members of the process leave their groups as soon as the host begins to stop.</remarks>
     public static RaftBuilder AddWorkers(this RaftBuilder builder, LeaseOptions? options = null)
@@ -58,8 +58,8 @@ public static class RaftWorkersExtensions
         };
         var workers = new RaftWorkers(services, process);
         provider.GetService<IMeterFactory>()?.Create(RaftMetrics.MeterName).CreateObservableCounter(
-            "rxraft.workers.failures", workers.MeasureFailures, "{run}",
-            "Runs on partitions that have failed in this process, by rxraft.workers.group");
+            "rxraft.workers.failures", workers.MeasureFailures, "{execution}",
+            "Failed executions of work on partitions in this process, by rxraft.workers.group");
         return workers;
     }
 

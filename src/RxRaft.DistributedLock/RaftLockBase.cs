@@ -1,6 +1,6 @@
 namespace RxRaft.DistributedLock;
 
-/// <summary>What a <see cref="RaftLock"/> and a <see cref="RaftSemaphore"/> share: the ways to acquire them. Thread-safe.</summary>
+/// <summary>The methods that acquire a <see cref="RaftLock"/> or a <see cref="RaftSemaphore"/>. Thread-safe.</summary>
 public abstract class RaftLockBase
 {
     private readonly LockClient client;
@@ -13,10 +13,10 @@ public abstract class RaftLockBase
     public string Name { get; }
 
     /// <summary>Acquires the lock or a ticket, or returns null if it is not free in time.</summary>
-    /// <param name="timeout">How long to wait in the queue. By default not at all; <see cref="Timeout.InfiniteTimeSpan"/> for ever.</param>
+    /// <param name="timeout">How long to wait in the queue. Default: zero. <see cref="Timeout.InfiniteTimeSpan"/> means no limit.</param>
     /// <param name="cancellationToken">Ends the wait with an <see cref="OperationCanceledException"/>. Nothing stays held.</param>
     /// <exception cref="RaftRequestException">
-    /// The cluster has not answered within the timeout. Each request has its whole <c>RequestTimeout</c>, so this can take longer.
+    /// The cluster has not answered within the timeout. Each request gets its whole <c>RequestTimeout</c>, so the call can take longer.
     /// </exception>
     /// <exception cref="InvalidOperationException">
     /// The cluster is full, its fencing tokens have gone back, or a semaphore is in use with another count. The message says what to do.
@@ -30,9 +30,9 @@ public abstract class RaftLockBase
         client.TryAcquireAsync(target, timeout, cancellationToken);
 
     /// <summary>Acquires the lock or a ticket, or fails if it is not free in time.</summary>
-    /// <param name="timeout">How long to wait. By default for ever, also for a cluster that has no quorum.</param>
+    /// <param name="timeout">How long to wait. By default there is no limit, even while the cluster has no quorum.</param>
     /// <param name="cancellationToken">Ends the wait with an <see cref="OperationCanceledException"/>. Nothing stays held.</param>
-    /// <exception cref="TimeoutException">It was not free in time.</exception>
+    /// <exception cref="TimeoutException">The lock or a ticket did not become free in time.</exception>
     /// <inheritdoc cref="TryAcquire" path="/exception"/>
     public RaftLockHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         client.Wait(() => AcquireAsync(timeout, cancellationToken));

@@ -12,9 +12,9 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds distributed locks to a cluster.</summary>
 public static class RaftLockExtensions
 {
-    /// <summary>Adds the state machine <c>locks</c>, and a <see cref="RaftLockProvider"/>, also as its three interfaces.</summary>
+    /// <summary>Adds the state machine <c>locks</c>, and registers <see cref="RaftLockProvider"/> and its three interfaces.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>. Every node must add the locks.</param>
-    /// <param name="options">For the locks of this process; null for those of another call, or else the defaults.</param>
+    /// <param name="options">The lease options of this process. Null uses the options of another call, or else the defaults.</param>
     /// <exception cref="InvalidOperationException">Another call has passed other options.</exception>
     public static RaftBuilder AddLocks(this RaftBuilder builder, LeaseOptions? options = null)
     {

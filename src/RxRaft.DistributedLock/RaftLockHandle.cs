@@ -4,7 +4,7 @@ using RxRaft.Coordination;
 namespace RxRaft.DistributedLock;
 
 /// <summary>A lock or a ticket of a semaphore that this process holds, until the handle is disposed or lost. Thread-safe.</summary>
-/// <remarks>A handle that is never disposed keeps its lock as long as its provider lives, also if nothing refers to it.</remarks>
+/// <remarks>A handle that is never disposed keeps its lock as long as its provider lives, even if nothing refers to the handle.</remarks>
 public sealed class RaftLockHandle : IDistributedSynchronizationHandle
 {
     private readonly LockRequests requests;
@@ -15,21 +15,21 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     internal RaftLockHandle(LockRequests requests, LockMetrics metrics, LeaseHandle lease, long token) =>
         (this.requests, this.metrics, this.lease, FencingToken) = (requests, metrics, lease, token);
 
-    /// <summary>A number above those of all earlier holders. Store it in 64 bits.</summary>
+    /// <summary>A number that is higher than the tokens of all earlier holders. Store it in 64 bits.</summary>
     /// <remarks>
     /// A process can be paused between a check of <see cref="HandleLostToken"/> and a write. So send this token with each write, and let
     /// the store reject it if it has seen a higher one. Readers and holders of a semaphore each have their own token.
-    /// After all voters lose data, tokens continue from the wall clock: see <see cref="ProtocolOptions.MinTerm"/>. If a wrong clock takes
-    /// them back, the cluster grants nothing to a process that has seen a higher token.
+    /// After all voters have lost data, tokens continue from the wall clock: see <see cref="ProtocolOptions.MinTerm"/>. If a wrong clock
+    /// makes the tokens go back, the cluster grants nothing to a process that has seen a higher token.
     /// </remarks>
     public long FencingToken { get; }
 
     /// <summary>Cancelled if the lock is lost, before the cluster can give it to another holder.</summary>
     /// <exception cref="ObjectDisposedException">The handle was disposed.</exception>
     /// <remarks>
-    /// This holds while clock rates differ at most by the drift bound. After a pause of the process, a timer cancels the token at once;
-    /// reading this property checks the clock without waiting for that timer. Disposing does not cancel the token. Callbacks run on a
-    /// thread of their own. One that blocks delays the rest of this token, but other locks only if 256 block at once.
+    /// This guarantee holds while clock rates differ by at most the drift bound. After a process pause, a timer cancels the token at once.
+    /// Reading this property checks the clock without waiting for that timer. Disposing does not cancel the token. Callbacks run on their
+    /// own thread. A blocking callback delays the other callbacks of this token. It delays other locks only if 256 block at once.
     /// </remarks>
     public CancellationToken HandleLostToken
     {
@@ -49,8 +49,8 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
 
     /// <summary>Releases the lock. Never fails; further calls do nothing.</summary>
     /// <remarks>
-    /// It waits for the cluster at most for the time that the lease has left, and so not at all if the lock is lost. If the release does
-    /// not arrive, the next renewal of the process ends the lock, or it expires with the lease.
+    /// Waits for the cluster at most until the lease would expire, and not at all if the lock is lost. If the release does not reach the
+    /// cluster, the next renewal of the process ends the lock, or the lock expires with the lease.
     /// </remarks>
     public ValueTask DisposeAsync() => new(ReleaseAsync());
 

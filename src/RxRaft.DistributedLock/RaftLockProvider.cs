@@ -7,8 +7,9 @@ namespace RxRaft.DistributedLock;
 
 /// <summary>Creates the locks, reader-writer locks and semaphores of a cluster. It is thread-safe: use one for the process.</summary>
 /// <remarks>
-/// In a host, inject it after <c>AddLocks</c>. Any text is a name. Names are compared ordinally.
-/// A cluster has at most 100,000 holders and waiters, and 10,000 leases. All locks of a process share one lease.
+/// In a host, inject the provider after <c>AddLocks</c>. Any string is a valid name. Names are compared ordinally. A cluster has at most
+/// 100,000 holders and waiters, and 10,000 leases. All locks of a process share one lease, so the process loses them together, and its
+/// waiters then queue again. In virtual time, the synchronous methods that acquire a lock throw a <see cref="NotSupportedException"/>.
 /// </remarks>
 public sealed class RaftLockProvider
     : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider, IDisposable, IAsyncDisposable
@@ -21,7 +22,7 @@ public sealed class RaftLockProvider
 
     /// <summary>Creates a provider without a host, in a process that has no node. It connects in the background.</summary>
     /// <param name="options">The cluster, whose nodes have called <c>AddLocks</c>.</param>
-    /// <param name="leases">For the locks of this provider; null for the defaults.</param>
+    /// <param name="leases">The lease options for the locks of this provider; null for the defaults.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names it.</exception>
     public static RaftLockProvider Connect(RaftClientOptions options, LeaseOptions? leases = null)
     {
@@ -35,7 +36,7 @@ public sealed class RaftLockProvider
         });
     }
 
-    /// <summary>Creates a lock. That costs nothing: the cluster knows a lock only while it has holders or waiters.</summary>
+    /// <summary>Creates a lock without contacting the cluster. The cluster knows a lock only while it has holders or waiters.</summary>
     /// <exception cref="ArgumentNullException">The name is null.</exception>
     public RaftLock CreateLock(string name) => new(client, name, LockMode.Exclusive);
 
@@ -43,7 +44,7 @@ public sealed class RaftLockProvider
     public RaftReaderWriterLock CreateReaderWriterLock(string name) => new(client, name);
 
     /// <summary>Creates a semaphore. It is independent of a lock with the same name.</summary>
-    /// <param name="name">Any text.</param>
+    /// <param name="name">Any string.</param>
     /// <param name="maxCount">The number of tickets: at least 1, and the same in all processes.</param>
     /// <exception cref="ArgumentException">The name is null, or the count is below 1.</exception>
     public RaftSemaphore CreateSemaphore(string name, int maxCount)

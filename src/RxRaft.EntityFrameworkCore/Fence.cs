@@ -32,8 +32,9 @@ public sealed class Fence
     public long Token { get; }
 
     /// <summary>
-    /// The longest pause between two statements of a write; 5 s by default. Then PostgreSQL rolls the write back, so that a paused
-    /// process does not block the next holder. SQLite has no such limit.
+    /// The longest pause between two statements of a write. Default: 5 s. After a longer pause, PostgreSQL rolls the write back, so that a
+    /// paused process does not block the next holder. The limit does not apply while PostgreSQL waits for the rest of a large batch, or
+    /// sends a large result. SQLite has no such limit.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is less than 1 ms, or more than 24 days.</exception>
     public TimeSpan IdleTimeout
@@ -47,7 +48,7 @@ public sealed class Fence
         }
     } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The isolation level of a write; by default that of the provider.</summary>
+    /// <summary>The isolation level of a write. By default, the database provider chooses the level.</summary>
     public IsolationLevel IsolationLevel { get; init; } = IsolationLevel.Unspecified;
 
     /// <summary>Stores the token, so that no earlier holder can write any more. Call this before the first read.</summary>
@@ -77,7 +78,7 @@ public sealed class Fence
     /// <summary>Saves the changes of a context in one transaction, unless a holder with a higher token has claimed the fence.</summary>
     /// <returns>The result of <see cref="DbContext.SaveChangesAsync(CancellationToken)"/>, after the commit.</returns>
     /// <remarks>
-    /// The retries of the context cover the start of the transaction, but never repeat the write. After a failed write, the fence refuses
+    /// The context's retries cover the start of the transaction, but never repeat the write. After a failed write, the fence refuses
     /// the context until its change tracker is cleared. A cancellation is ignored once the commit has begun.
     /// </remarks>
     /// <exception cref="FencedException">A holder with a higher token has claimed the fence.</exception>
@@ -213,7 +214,7 @@ public sealed class Fence
                 "begin the transaction, and call db.SaveChangesAsync within its work. If the transaction belongs to an outbox, " +
                 "such as that of CAP, do not only remove it: messages would be sent for work that fails. Within the work, give " +
                 "db.Database.CurrentTransaction to the outbox, and flush the outbox after the fence has returned. " +
-                "See \"With an outbox\" in the guide \"Fencing in your database\".");
+                "See \"Use a fence with Wolverine or CAP\" in the guide \"How to fence a database with EF Core\".");
         return table;
     }
 

@@ -8,7 +8,7 @@ public static class FenceModelBuilderExtensions
 {
     /// <summary>
     /// Adds the table <c>fences</c> in the default schema, with the columns <c>name</c> and <c>token</c>. Call this in
-    /// <c>OnModelCreating</c>, and add a migration.
+    /// <c>OnModelCreating</c>, after any loop that changes all entities, and add a migration.
     /// </summary>
     /// <returns>The builder of the table, for example for <c>ToTable</c>. A fence takes all names from the finished model.</returns>
     public static EntityTypeBuilder AddFences(this ModelBuilder modelBuilder)

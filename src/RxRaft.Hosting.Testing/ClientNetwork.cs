@@ -89,8 +89,8 @@ internal sealed class ClientNetwork
     private void UpdatePath(Machine from, Machine to)
     {
         var path = sockets.GetPath(from.Address, to.Address);
-        var isLinkCut = from.Node is { } sender && to.Node is { } receiver && !links.IsLinkUp(sender, receiver);
-        path.IsCut = isLinkCut || IsSilent(from) || IsSilent(to);
+        var isLinkBlocked = from.Node is { } sender && to.Node is { } receiver && !links.IsLinkUp(sender, receiver);
+        path.IsBlocked = isLinkBlocked || IsSilent(from) || IsSilent(to);
         path.Latency = (links.Faults.MinLatency + links.Faults.MaxLatency) / 2;
     }
 

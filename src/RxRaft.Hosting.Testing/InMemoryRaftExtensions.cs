@@ -7,7 +7,7 @@ using RxRaft.Transport;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Prepares a whole application for a test in real time, as with <c>WebApplicationFactory</c>.</summary>
+/// <summary>Prepares a whole application for a test in real time, such as a test with <c>WebApplicationFactory</c>.</summary>
 public static class InMemoryRaftExtensions
 {
     /// <summary>Gives the node and each client of the application a new cluster of its own, whatever the configuration says.</summary>
@@ -50,11 +50,11 @@ public static class InMemoryRaftExtensions
             .PostConfigureAll<RaftClientOptions>(options => options.Redirect(cluster, $"{transport.LocalEndPoint}"));
     }
 
-    /// <summary>Keeps singleton services with <c>OnLeaseLost.Exit</c> from ending the test runner. They only stop their host.</summary>
+    /// <summary>Prevents singleton services with <c>OnLeaseLost.Exit</c> from ending the test runner. They only stop their host.</summary>
     /// <param name="services">Services of the application.</param>
     /// <remarks>
-    /// Call it if a test connects its host to real voters. The other methods of this class include it. The work is then handed over when
-    /// the host has stopped, and not when the process ends.
+    /// Call this method if a test connects its host to real voters. The other methods of this class already call it. A service is then
+    /// handed over when its host has stopped, and not when the process ends.
     /// </remarks>
     public static IServiceCollection PreventProcessExit(this IServiceCollection services)
     {

@@ -2,7 +2,9 @@ using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Testing;
 
-/// <summary>A process outside a simulated cluster, through all its restarts. See <see cref="SimulatedClients"/>.</summary>
+/// <summary>
+/// A client process of a simulated cluster. The object stays the same through restarts. See <see cref="SimulatedClients"/>.
+/// </summary>
 public sealed class SimulatedClient
 {
     private readonly Action<IHostApplicationBuilder> register;
@@ -15,7 +17,7 @@ public sealed class SimulatedClient
         clocks = Cluster.CreateClocks(hosts.Network.CreateRandom());
     }
 
-    /// <summary>Its name in transcripts and errors.</summary>
+    /// <summary>The name of the client in transcripts and errors.</summary>
     public string Name { get; }
 
     internal SimulatedHosts Hosts { get; }
@@ -34,7 +36,7 @@ public sealed class SimulatedClient
 
     internal void Start()
     {
-        if (IsRunning) throw new InvalidOperationException($"{Name} is already running: call cluster.Crash, Kill or Stop first");
+        if (IsRunning) throw new InvalidOperationException($"{Name} is already running: call cluster.PowerOff, KillProcess or Stop first");
 
         Cluster.Skips.NoteActivity();
         application = Hosts.AddApplication(new(Name, Cluster.Nodes, Cluster.Options.Protocol), clocks, Register);

@@ -6,20 +6,23 @@ namespace RxRaft.Testing;
 
 /// <summary>Runs processes outside a <see cref="SimulatedCluster"/>, such as workers and holders of locks, in its virtual time.</summary>
 /// <remarks>
-/// They run the shipped remote client against the shipped server, over simulated sockets. Call these methods on the thread of the test.
-/// A client of another cluster is an <see cref="ArgumentException"/>, and a disposed cluster an <see cref="ObjectDisposedException"/>.
+/// The processes run the real remote client against the real server, over simulated sockets. Call these methods on the thread of the test.
+/// They throw an <see cref="ArgumentException"/> for a client of another cluster, and an <see cref="ObjectDisposedException"/> if the
+/// cluster is disposed.
 /// </remarks>
 public static class SimulatedClients
 {
-    /// <summary>Starts a .NET host on a machine of its own, whose clock drifts like that of a node. The nodes need not run yet.</summary>
+    /// <summary>
+    /// Starts a .NET host on its own simulated machine, whose clock drifts like a node's clock. The nodes need not run yet.
+    /// </summary>
     /// <param name="cluster">A cluster with services. Its nodes must serve the state machines that the client uses.</param>
     /// <param name="name">Names the client in transcripts and errors.</param>
     /// <param name="register">
-    /// Adds its services, as in production. It must call <c>AddRaftClient</c>. Called for
-    /// every start, with a new collection. The simulation sets the cluster's name, the addresses and TLS. Time, threads and exceptions
-    /// are handled as in <see cref="SimulatedServices.WithServices"/>.
+    /// Adds the services of the client, as in production. It must call <c>AddRaftClient</c>. Called for every start, with a new collection.
+    /// The simulation sets the cluster's name, the addresses and TLS. Time, threads and exceptions are handled as in
+    /// <see cref="SimulatedServices.WithServices"/>.
     /// </param>
-    /// <exception cref="ArgumentException">The name is empty, or that of another client or a node.</exception>
+    /// <exception cref="ArgumentException">The name is empty, or a client or a node already has it.</exception>
     /// <exception cref="InvalidOperationException">The cluster has no services; or the registration has a node, or no client.</exception>
     /// <exception cref="NotSupportedException">The registration has several clients, or connects one by hand.</exception>
     /// <exception cref="PropertyViolationException">The host has failed at once, for example because an option is wrong.</exception>
@@ -45,10 +48,12 @@ public static class SimulatedClients
         return client;
     }
 
-    /// <summary>Returns whether the process of a client runs at the moment. One that is paused or shuts down does.</summary>
+    /// <summary>Returns whether the process of a client is running. A process that is paused or shutting down counts as running.</summary>
     public static bool IsRunning(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).IsRunning;
 
-    /// <summary>Cuts the power of a client's machine. None of its code runs again, and its connections are silent.</summary>
+    /// <summary>
+    /// Turns off the power of a client's machine. None of its code runs again, and its connections stay open but are silent.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The client is not running.</exception>
     public static void PowerOff(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).PowerOff();
 
@@ -56,11 +61,11 @@ public static class SimulatedClients
     /// <exception cref="InvalidOperationException">The client is not running.</exception>
     public static void KillProcess(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).Kill();
 
-    /// <summary>Begins a client's graceful shutdown, as SIGTERM does. It has ended when <see cref="IsRunning"/> is false.</summary>
+    /// <summary>Begins a client's graceful shutdown, as SIGTERM does. The shutdown is over when <see cref="IsRunning"/> is false.</summary>
     /// <exception cref="InvalidOperationException">The client is not running.</exception>
     public static void Stop(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).Application.Stop();
 
-    /// <summary>Starts a client again, with new services. One that is isolated stays so.</summary>
+    /// <summary>Starts a client again, with new services. An isolated client stays isolated.</summary>
     /// <exception cref="InvalidOperationException">The client is running.</exception>
     public static void Restart(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).Start();
 
@@ -73,14 +78,16 @@ public static class SimulatedClients
         Check(cluster, client).Pause(duration);
     }
 
-    /// <summary>Cuts a client off from all nodes, running or not. Nothing is closed: packets are lost, and TCP sends them again.</summary>
+    /// <summary>
+    /// Isolates a client from all nodes, whether it is running or not. No connection is closed: packets are lost, and TCP sends them again.
+    /// </summary>
     public static void Isolate(this SimulatedCluster cluster, SimulatedClient client)
     {
         Check(cluster, client);
         cluster.Network.SetIsolated(client.Name, isIsolated: true);
     }
 
-    /// <summary>Ends the isolation of a client, as <see cref="SimulatedNetwork.HealAll"/> does for all.</summary>
+    /// <summary>Ends the isolation of a client, as <see cref="SimulatedNetwork.HealAll"/> does for all clients.</summary>
     public static void Reconnect(this SimulatedCluster cluster, SimulatedClient client)
     {
         Check(cluster, client);
@@ -90,7 +97,7 @@ public static class SimulatedClients
     /// <summary>Calls services of a client now, as a web request would. No virtual time passes.</summary>
     /// <param name="cluster">The cluster of the client.</param>
     /// <param name="client">The client.</param>
-    /// <param name="call">Gets the root services of the client. What it starts belongs to the client, and dies with it.</param>
+    /// <param name="call">Receives the root services of the client. Work that it starts ends with the client's process.</param>
     /// <returns>The result of the call. If it is a task, pass it to <c>cluster.Await</c>, which lets time pass.</returns>
     /// <exception cref="InvalidOperationException">The client is not running.</exception>
     public static T Invoke<T>(this SimulatedCluster cluster, SimulatedClient client, Func<IServiceProvider, T> call)

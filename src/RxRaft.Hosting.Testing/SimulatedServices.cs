@@ -8,10 +8,13 @@ namespace RxRaft.Testing;
 /// <summary>Runs the services of an application around each node of a <see cref="SimulatedCluster"/>, in virtual time.</summary>
 public static class SimulatedServices
 {
-    /// <summary>Returns these options with a .NET host around every node. Its services start, pause, stop and die with the node.</summary>
+    /// <summary>
+    /// Returns these options with a .NET host around every node. Its services start, pause, stop and crash with the node.
+    /// </summary>
     /// <param name="options">
-    /// The options of the cluster. Its nodes begin blank, as in a first deployment. Unless you have changed the settings, they become those
-    /// of a real node, <see cref="ProtocolOptions.Default"/>. The <see cref="RaftOptions"/> of the registration override them.
+    /// The options of the cluster. Its nodes begin blank, as in a first deployment. Unless you have changed the protocol settings, the
+    /// nodes use the settings of a real node, <see cref="ProtocolOptions.Default"/>. The <see cref="RaftOptions"/> of the registration
+    /// override these settings.
     /// </param>
     /// <param name="register">
     /// Adds the services of a node, as in production. It must call <c>AddRaft</c>. Called
@@ -20,13 +23,13 @@ public static class SimulatedServices
     /// </param>
     /// <param name="failOnExceptions">
     /// Whether the test fails if a hosted service, leader work, work on a partition or an observer of the node throws. If not, the
-    /// exception is logged and handled as in production. One that would crash a real process, such as that of a timer's callback, always
-    /// fails the test.
+    /// exception is logged and handled as in production. An exception that would crash a real process, for example in a timer's callback,
+    /// always fails the test.
     /// </param>
     /// <remarks>
-    /// A failure is a <see cref="PropertyViolationException"/> from the call that advances time. A real timer or a thread that a service
-    /// starts is a failure, too. Work on the thread pool is not: it runs at the same virtual instant, in the order in which it was queued.
-    /// Dispose the cluster: until then, it listens to the thread pool of the whole process.
+    /// A failure is a <see cref="PropertyViolationException"/> from the call that advances time. The test also fails if a service starts a
+    /// real timer or a thread. Work on the thread pool is allowed: it runs at the same virtual instant, in the order in which it was
+    /// queued. Dispose the cluster: until then, it listens to the thread pool of the whole process.
     /// </remarks>
     public static SimulatedClusterOptions WithServices(
         this SimulatedClusterOptions options, Action<NodeId, IServiceCollection> register, bool failOnExceptions = true)
@@ -53,7 +56,7 @@ public static class SimulatedServices
     /// <summary>Calls services of a running node now, as a web request would. No virtual time passes.</summary>
     /// <param name="cluster">A cluster with services.</param>
     /// <param name="node">The node.</param>
-    /// <param name="call">Gets the root services of the node. What it starts belongs to the node, and dies with it.</param>
+    /// <param name="call">Receives the root services of the node. Work that it starts ends with the node's process.</param>
     /// <returns>The result of the call. If it is a task, pass it to <c>cluster.Await</c>, which lets time pass.</returns>
     /// <exception cref="InvalidOperationException">The cluster has no services, or the node is not running.</exception>
     public static T Invoke<T>(this SimulatedCluster cluster, NodeId node, Func<IServiceProvider, T> call)
@@ -75,7 +78,7 @@ public static class SimulatedServices
     }
 
     /// <summary>Begins the graceful shutdown of a node's host, as SIGTERM does. A leader first transfers its leadership.</summary>
-    /// <remarks>It takes virtual time: the host is disposed when <see cref="SimulatedCluster.IsRunning"/> is false.</remarks>
+    /// <remarks>The shutdown takes virtual time: the host is disposed when <see cref="SimulatedCluster.IsRunning"/> is false.</remarks>
     /// <exception cref="InvalidOperationException">The cluster has no services, or the node is not running.</exception>
     public static void Stop(this SimulatedCluster cluster, NodeId node) => GetApplication(cluster, node).Stop();
 

@@ -28,7 +28,8 @@ public sealed class RaftBuilder
     /// <summary>Adds a state machine. Services can then inject its <see cref="IRaftClient{TState}"/>, at any time.</summary>
     /// <typeparam name="TState">Its state. Each state machine of an application needs a type of its own.</typeparam>
     /// <param name="stateMachine">
-    /// Every node must add it. A client adds those that it uses, in any version, and needs only their names, serializers and levels.
+    /// Every node must add it. A client adds the state machines that it uses, in any version, and needs only their names, serializers and
+    /// levels.
     /// </param>
     /// <param name="configure">
     /// Adds the handlers of its outboxes, its alarms and its drain. Called at once at a node. A client needs none of these.
@@ -83,20 +84,20 @@ public sealed class RaftBuilder
 
     /// <summary>Adds a service that runs only while this node is the leader.</summary>
     /// <typeparam name="T">
-    /// A <see cref="BackgroundService"/> or any other hosted service that leaves nothing running when it has stopped. Resolved anew for
-    /// each run, in its own scope. Registered as scoped unless the application has registered it before.
+    /// A <see cref="BackgroundService"/> or any other hosted service that leaves nothing running when it has stopped. It is resolved in a
+    /// new scope for each execution. Registered as scoped unless the application has registered it before.
     /// </typeparam>
     /// <param name="progressTimeout">
-    /// A run that has not called <see cref="WorkContext.ReportProgress"/> for this time is cancelled, and counts as failed. 1 s to 30 days;
-    /// by default no limit.
+    /// An execution that has not called <see cref="WorkContext.ReportProgress"/> for this time is cancelled, and counts as failed. 1 s to
+    /// 30 days; by default no limit.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
     /// <exception cref="InvalidOperationException">This is the builder of a client.</exception>
     /// <remarks>
-    /// It starts when the node gets the leader's lease. Its tokens are cancelled when that lease ends, and so before it starts on another
-    /// node, unless the process is paused or clocks drift beyond <see cref="ProtocolOptions.ClockDriftBound"/>. At a shutdown, it can
-    /// finish its work in <c>StopAsync</c> while the node leads, for at most <see cref="RaftOptions.LeadershipTransferTimeout"/>.
-    /// Inject <see cref="WorkContext"/> for the fencing token.
+    /// The service starts when the node gets the leader's lease. Its tokens are cancelled when that lease ends. This happens before the
+    /// service starts on another node, unless the process is paused or clocks drift beyond <see cref="ProtocolOptions.ClockDriftBound"/>.
+    /// At a shutdown, it can finish its work in <c>StopAsync</c> while the node leads, for at most
+    /// <see cref="RaftOptions.LeadershipTransferTimeout"/>. Inject <see cref="WorkContext"/> for the fencing token.
     /// <para>
     /// An exception is logged, and a new instance starts after 1 s, 2 s, 4 s, 8 s and then every 10 s. The host continues. After 30 s the
     /// node raises <c>LeaderWorkFailing</c>, and stays the leader. For a service that should move when it fails, or that can start only
@@ -117,7 +118,7 @@ public sealed class RaftBuilder
             Services.RequireDependencies(typeof(T), provider);
             var host = provider.GetRequiredService<RaftHost>();
             return new LeaderServiceHost<T>(provider, progressTimeout, (service, context, stop) =>
-                new HostedServiceRun(service, context, context.Lease, host.DrainTimeout, host.Time).RunAsync(stop));
+                new HostedServiceExecution(service, context, context.Lease, host.DrainTimeout, host.Time).RunAsync(stop));
         });
         return this;
     }

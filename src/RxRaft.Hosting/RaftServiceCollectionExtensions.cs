@@ -15,7 +15,7 @@ public static class RaftServiceCollectionExtensions
     /// <summary>Adds a node, with options from a configuration section. Without a state machine it only elects a leader.</summary>
     /// <param name="services">Services of the application. They can contain one node.</param>
     /// <param name="section">Contains the properties of <see cref="RaftOptions"/>.</param>
-    /// <returns>Adds state machines and work.</returns>
+    /// <returns>A builder that adds state machines and work.</returns>
     /// <remarks>
     /// Services can inject <see cref="IRaftNode"/> and <see cref="RaftOperations"/> at any time. A <see cref="TimeProvider"/> and an
     /// <see cref="IScheduler"/> in real time are added, unless the application has its own. Services that use them for their timers can be
@@ -47,14 +47,15 @@ public static class RaftServiceCollectionExtensions
     /// <summary>Adds a client of a cluster that runs in other processes. Its nodes must call <c>ServeClients</c>.</summary>
     /// <param name="services">Services of the application. They can contain clients of several clusters.</param>
     /// <param name="section">Contains the properties of <see cref="RaftClientOptions"/>. Calls with one section share a client.</param>
-    /// <returns>Adds the state machines and the work that the application uses. They share the connections.</returns>
+    /// <returns>A builder that adds the state machines and the work that the application uses. They share the connections.</returns>
     /// <remarks>
     /// A <see cref="TimeProvider"/> and an <see cref="IScheduler"/> are added as by <c>AddRaft</c>. The client connects when it is first
     /// needed, and logs its connections. The host starts without the cluster, but not with an option that is wrong or unknown.
     /// <para>
-    /// In the environment Development, a client without <see cref="RaftClientOptions.Addresses"/> gets a voter in its own process, in
-    /// memory, and logs a warning. That voter runs the client's state machines, but no outbox. After <c>UseInMemoryRaft</c>,
-    /// and while a build writes OpenAPI documents, a client gets such a voter even with addresses. Otherwise, addresses are required.
+    /// In the environment Development, a client without <see cref="RaftClientOptions.Addresses"/> gets a local voter (a single in-memory
+    /// node in its own process), and logs a warning. That voter runs the client's state machines, but no outbox. After
+    /// <c>UseInMemoryRaft</c>, and while a build writes OpenAPI documents, a client gets such a voter even with addresses. Otherwise,
+    /// addresses are required.
     /// </para>
     /// </remarks>
     public static RaftBuilder AddRaftClient(this IServiceCollection services, IConfiguration section)
@@ -101,8 +102,8 @@ public static class RaftServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds the check for load balancers and rolling restarts, with the name <c>raft-ready</c> and the tag <c>ready</c>. It is the check of
-    /// <see cref="AddRaft(IHealthChecksBuilder, string, HealthStatus?, string[])"/>.
+    /// Adds the check for load balancers and rolling restarts, with the name <c>raft-ready</c> and the tag <c>ready</c>. It performs the
+    /// same check as <see cref="AddRaft(IHealthChecksBuilder, string, HealthStatus?, string[])"/>.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
     /// <param name="failureStatus">By default unhealthy at a node, and degraded in a process without one.</param>
@@ -112,12 +113,12 @@ public static class RaftServiceCollectionExtensions
     /// <summary>
     /// Adds the check that says whether the process needs a restart, with the name <c>raft-live</c> and the tag <c>live</c>. It is
     /// unhealthy after the node has halted or stopped, and never depends on other nodes. In a process without a node, it is unhealthy
-    /// while a cluster that was re-created serves in place of a client's own. By default, it is healthy in all other cases.
+    /// while a re-created cluster has replaced the cluster of a client. By default, it is healthy in all other cases.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
     /// <param name="maxStoppingTime">
     /// If given, the check also fails when leader work or work on a partition still runs this long after its cancellation. The restart
-    /// then lets that work continue elsewhere, but it interrupts all else that the process does.
+    /// then lets that work continue elsewhere, but it interrupts everything else that the process does.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">The time is not positive.</exception>
     public static IHealthChecksBuilder AddRaftLiveness(this IHealthChecksBuilder builder, TimeSpan? maxStoppingTime = null)

@@ -14,10 +14,10 @@ public sealed class StateMachineBuilder<TState>
 
     internal StateMachineBuilder(RaftBuilder builder) => this.builder = builder;
 
-    /// <summary>Lets the leader do the work that waits in an <see cref="Outbox{T}"/> of the state, each item at least once.</summary>
+    /// <summary>Lets the leader handle each item of a transactional <see cref="Outbox{T}"/> in the state at least once.</summary>
     /// <typeparam name="TItem">Describes the work.</typeparam>
     /// <typeparam name="THandler">
-    /// Resolved anew for each attempt, in its own scope. Registered as scoped unless the application has registered it before.
+    /// It is resolved in a new scope for each attempt. Registered as scoped unless the application has registered it before.
     /// </typeparam>
     /// <param name="pending">Selects the outbox; null while the state has none. Called after commands, so it must be quick.</param>
     /// <param name="done">
@@ -27,8 +27,8 @@ public sealed class StateMachineBuilder<TState>
     /// <param name="options">The limits and retries of this outbox; null for the defaults.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
     /// <remarks>
-    /// An item that is late raises <see cref="AlarmKind.OutboxStuck"/>. In a cluster that was restored under another name, nothing is
-    /// done before <see cref="RaftOperations.StartOutboxAsync"/>. The host does not start if two outboxes have the same name.
+    /// An item that is late raises <see cref="AlarmKind.OutboxStuck"/>. In a cluster that was restored under another name, no item is
+    /// handled before <see cref="RaftOperations.StartOutboxAsync"/>. The host does not start if two outboxes have the same name.
     /// </remarks>
     public StateMachineBuilder<TState> AddOutbox<
         TItem, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
@@ -55,7 +55,7 @@ public sealed class StateMachineBuilder<TState>
     /// <summary>Adds an alarm that the leader raises. It appears in the status, the health check, the log and the metrics.</summary>
     /// <param name="kind">A kind of your own, such as <c>new("QueueTooLong")</c>.</param>
     /// <param name="describe">
-    /// Called each time that this node becomes the leader. Gets an observable that emits the state every 2 s. Returns one that
+    /// Called each time that this node becomes the leader. Gets an observable that emits the state every 2 s. Returns an observable that
     /// emits what is wrong and what to do, or null while all is well. Clients see that text, so it must not quote private data. Runs
     /// outside the node. If it throws, the alarm says so until the leader changes.
     /// </param>
@@ -93,7 +93,7 @@ public sealed class StateMachineBuilder<TState>
         return this;
     }
 
-    /// <summary>Serves this state machine to remote clients, as <see cref="RaftBuilder.ServeClients"/> does for all.</summary>
+    /// <summary>Serves this state machine to remote clients, as <see cref="RaftBuilder.ServeClients"/> does for all of them.</summary>
     public StateMachineBuilder<TState> ServeClients()
     {
         builder.Services.AddSingleton(new ServedState(typeof(TState)));

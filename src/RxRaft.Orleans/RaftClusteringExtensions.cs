@@ -47,7 +47,7 @@ public static class RaftClusteringExtensions
     /// <param name="builder">A silo that also calls <c>UseRaftClustering</c>.</param>
     /// <param name="name">The name by which grains choose the provider.</param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
-    /// <remarks>Uses the <see cref="IGrainStorageSerializer"/> with this name as its key, and otherwise that of the silo.</remarks>
+    /// <remarks>Uses the <see cref="IGrainStorageSerializer"/> with this name as its key, or else the silo's serializer.</remarks>
     public static ISiloBuilder AddRaftGrainStorage(this ISiloBuilder builder, string name)
     {
         ArgumentNullException.ThrowIfNull(builder);

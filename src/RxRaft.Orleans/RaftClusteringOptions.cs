@@ -4,7 +4,7 @@ namespace RxRaft.Orleans;
 /// <remarks>The <c>RequestTimeout</c> of the node or the Raft client limits every call of Orleans, and cannot be turned off.</remarks>
 public sealed record RaftClusteringOptions
 {
-    /// <summary>How long a starting silo waits for a quorum, and a client also for a silo. Up to a day. By default 5 min.</summary>
+    /// <summary>How long a starting silo waits for a quorum. A client also waits for a silo. At most a day. Default: 5 min.</summary>
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromMinutes(5);
 
     /// <summary>

@@ -136,7 +136,7 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
         {
             (HttpStatusCode.Unauthorized, _) =>
                 new(ExitCode.NotAllowed, "The token is missing or wrong: set RXRAFT_TOKEN, or give --token-file"),
-            (HttpStatusCode.Forbidden, _) => new(ExitCode.NotAllowed, detail ?? "The token does not allow this: use that of an operator"),
+            (HttpStatusCode.Forbidden, _) => new(ExitCode.NotAllowed, detail ?? "The token does not allow this: use an operator's token"),
             (HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge, not null) => new(ExitCode.Usage, detail),
             (HttpStatusCode.NotFound or HttpStatusCode.Conflict, not null) =>
                 new(ExitCode.Refused, detail) { Cause = Enum.TryParse<RejectionCause>(cause, out var known) ? known : null },

@@ -28,7 +28,7 @@ internal static class CommandExtensions
 
     /// <summary>Creates the option that names a state machine.</summary>
     public static Option<string> CreateStateMachineOption() =>
-        new("--state-machine") { HelpName = "name", Description = "Which state machine; by default main." };
+        new("--state-machine") { HelpName = "name", Description = "The name of the state machine. Default: main." };
 
     /// <summary>Creates the option that selects lines by a text, for <see cref="Matches"/>.</summary>
     public static Option<string> CreateSearchOption() => new("--search")

@@ -20,9 +20,9 @@ internal static class ConnectionOptions
             Description = "HTTP addresses of nodes, separated by commas; all are asked. "
                 + "Default: RXRAFT_URL, or ports 5001 to 5003 of this machine.",
         });
-        command.Add(new Option<string>(TokenFile) { HelpName = "file", Description = "Holds the bearer token. Default: RXRAFT_TOKEN." });
+        command.Add(new Option<string>(TokenFile) { HelpName = "file", Description = "The bearer token file. Default: RXRAFT_TOKEN." });
         command.Add(new Option<string>(Authority) { HelpName = "file", Description = "The authorities to trust. Default: RXRAFT_CA." });
-        command.Add(new Option<string>(Certificate) { HelpName = "file", Description = "Names the operator. Default: RXRAFT_CERT." });
+        command.Add(new Option<string>(Certificate) { HelpName = "file", Description = "Your certificate. Default: RXRAFT_CERT." });
         command.Add(new Option<string>(Key) { HelpName = "file", Description = "The key of that certificate. Default: RXRAFT_KEY." });
         command.Add(new Option<bool>(Plaintext) { Description = "Send the token to another machine without HTTPS." });
         command.Add(new Option<ulong?>(MaxWait)

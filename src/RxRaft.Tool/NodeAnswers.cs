@@ -26,7 +26,7 @@ internal sealed class NodeAnswers(IReadOnlyList<NodeAnswer> all)
     {
         if (AreOfSeveralClusters)
             throw new ToolException(ExitCode.Refused,
-                "The addresses belong to different clusters: compare them with rxraft status, and give --url only those of one");
+                "The addresses belong to different clusters: compare them with rxraft status, and give --url the addresses of one cluster");
 
         // The status has a policy of its own.
         return all.Where(answer => answer.Failure is null or { Code: ExitCode.NotAllowed }).ToList() is [_, ..] running

@@ -45,7 +45,7 @@ internal static class StatusText
         .Where(node => node.Problem is not null).Distinct().Select(node => $"S{node.Id}: {node.Problem}");
 
     private static string? FindProblem(MemberStatus member, ulong asked) =>
-        member.IsSlow ? "runs, but is too slow to report its status: check its processors, memory and network"
+        member.IsSlow ? "runs, but is too slow to report its status: check its CPU, memory and network"
         : member.Node is null ? $"does not answer S{asked}"
         : member.Node.Problem ?? (member.Lag > MaxLag ? $"is {member.Lag} entries behind" : null);
 
@@ -107,7 +107,7 @@ internal static class StatusText
         return status.Leader is not null || voters.Count == 0 || working > voters.Count / 2 ? [] :
         [
             $"No quorum: {working} of {voters.Count} voters can vote, so remove and add do not work. Start the others with their data. "
-                + "Only if it is permanently lost, use rxraft recover.",
+                + "Use rxraft recover only if their data is permanently lost.",
         ];
     }
 

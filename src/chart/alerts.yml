@@ -34,7 +34,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }} can take only {{ $value }} more failures"
+          summary: "{{ $labels.job }} can tolerate only {{ $value }} more node failures"
           description: rxraft status names the voters that do not count. Repair, replace or remove them before you restart another.
 
       - alert: RaftNodeWithoutLeader
@@ -119,7 +119,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "S{{ $labels.rxraft_peer_id }} of {{ $labels.job }} needs more than 250 ms to answer its leader"
-          description: Check its network, its disk and its processor. If the distance is the cause, raise MinElectionTimeout.
+          description: Check its network, its disk and its CPU. If the distance is the cause, raise MinElectionTimeout.
 
       - alert: RaftSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (

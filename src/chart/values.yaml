@@ -67,7 +67,7 @@ resources:
   requests: { cpu: 250m, memory: 512Mi }
   limits: { memory: 512Mi }
 
-# For how many seconds a pod delays its stop while the cluster could not do without it.
+# For how many seconds a pod delays its stop while the cluster still needs it.
 stopDelaySeconds: 60
 
 # The pause between two restarts. DNS may give clients the old address of a pod for 30 s.
@@ -82,7 +82,7 @@ httpPort: 8080
 # A PodMonitor for /metrics, and the alert rules of alerts.yml. They need the Prometheus Operator.
 monitoring:
   enabled: false
-  labels: {}              # those by which your Prometheus selects both, such as release: prometheus
+  labels: {}              # the labels by which your Prometheus selects both, such as release: prometheus
 
 # For the jobs that back up, restore and check. Their pods also get the top-level podAnnotations and podLabels.
 # For the same key, the value here wins.

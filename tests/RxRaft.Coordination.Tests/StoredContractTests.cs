@@ -5,7 +5,7 @@ public sealed class StoredContractTests
 {
     [Fact]
     public void Contract_of_workers_never_changes() =>
-        Assert.Equal(11909153865550114081, WorkerStateMachine.Instance.Contract.GetHash(level: 1));
+        Assert.Equal(6314551119862695316UL, WorkerStateMachine.Instance.Contract.GetHash(level: 1));
 
     [Fact]
     public void Contract_of_settings_never_changes() =>

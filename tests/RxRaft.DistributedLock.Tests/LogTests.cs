@@ -81,7 +81,7 @@ public sealed class LogTests : IDisposable
         if (leaderDiesToo) cluster.PowerOff(cluster.Leader!.Value);
         cluster.RunFor(2 * Expiry);
 
-        Assert.EndsWith(": w1 (lock a, lock b, lock c, lock d, lock e and 2 more)", Assert.Single(Find("have died")));
+        Assert.EndsWith(": w1 (lock a, lock b, lock c, lock d, lock e and 2 more)", Assert.Single(Find("have crashed")));
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class LogTests : IDisposable
         cluster.PowerOff(client);
         cluster.RunFor(2 * Expiry);
 
-        Assert.Empty(Find("have died"));
+        Assert.Empty(Find("have crashed"));
     }
 
     [Theory]
@@ -110,7 +110,7 @@ public sealed class LogTests : IDisposable
         else cluster.Stop(client);
         cluster.RunFor(2 * Expiry);
 
-        Assert.Equal(dies ? ["w1 (4 partitions of 'mail')"] : [], Find("have died").Select(message => message.Split(": ")[^1]));
+        Assert.Equal(dies ? ["w1 (4 partitions of 'mail')"] : [], Find("have crashed").Select(message => message.Split(": ")[^1]));
     }
 
     private List<string> Find(string text) => [.. messages.Where(message => message.Contains(text, StringComparison.Ordinal))];

@@ -53,7 +53,7 @@ public sealed class SwarmExamples(ITestOutputHelper output)
 
         AssertGuideHasSameForm($"{report}", """
             3 seeds, [\d.]+ min of virtual time, \d+ faults
-              group:invoicers: \d+ runs, \d+ completed, \d+ failed, \d+ waits; hit by .*pause \(\d+\).*
+              group:invoicers: \d+ executions, \d+ completed, \d+ failed, \d+ awaits; hit by .*pause \(\d+\).*
               "an old token is refused" in \d seeds?
             """);
     }

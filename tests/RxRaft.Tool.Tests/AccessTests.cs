@@ -114,7 +114,7 @@ public sealed class AccessTests : IAsyncLifetime
     {
         var node = (await StartNodeAsync([.. Secured, "Transport:MaxClients=10"])).GetNode();
         var leaked = Enumerable.Range(0, 11).Select(_ => RaftClient.Connect(GetOptions(name), new FlagStore())).ToList();
-        await WaitForLogAsync(fillsNode ? "largest share is that of the client 'shop'" : "'guest' has no permissions");
+        await WaitForLogAsync(fillsNode ? "largest share belongs to the client 'shop'" : "'guest' has no permissions");
 
         await using var ada = RaftClient.Connect(GetOptions("ada"), new FlagStore());
         await ada.GetClient<Flags>().ProposeAsync(new SetFlag("a", true));
@@ -136,7 +136,7 @@ public sealed class AccessTests : IAsyncLifetime
             Enumerable.Range(0, 11).Select(_ => Watch(shop.GetClient<Flags>()).Subscribe(_ => { }, _ => { })));
 
         await WaitForLogAsync("ClientLimitReached");
-        Assert.Contains("largest share is that of the client 'shop'", Log);
+        Assert.Contains("largest share belongs to the client 'shop'", Log);
         await Watch(ada.GetClient<Flags>()).FirstAsync().Timeout(MaxWait);
         await Watch(node.GetRequiredService<IRaftClient<Flags>>()).FirstAsync().Timeout(MaxWait);
 
@@ -177,10 +177,10 @@ public sealed class AccessTests : IAsyncLifetime
         await ToolRun.Run("certs", "--cluster", "flags", "--clients", "ada", "--out", GetPath("client-foreign"));
 
         (await RunAsAsync("ada", "status")).Succeeds("S1 leads");
-        (await RunAsAsync("shop", "status")).Fails(ExitCode.NotAllowed, "'shop' is no operator");
-        (await RunAsAsync("shop", "backup", GetPath("b"))).Fails(ExitCode.NotAllowed, "'shop' is no operator");
+        (await RunAsAsync("shop", "status")).Fails(ExitCode.NotAllowed, "'shop' is not an operator");
+        (await RunAsAsync("shop", "backup", GetPath("b"))).Fails(ExitCode.NotAllowed, "'shop' is not an operator");
         (await RunAsAsync("foreign/client-ada", "status")).Fails(ExitCode.NotAllowed, "is not accepted");
-        await WaitForLogAsync("shop at 127.0.0.1 was refused, because it is no operator");
+        await WaitForLogAsync("shop at 127.0.0.1 was refused, because it is not an operator");
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class AccessTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("can-stop")).StatusCode);      // it is the only voter
         foreach (var path in new[] { "", "/can-stop", "/backup", "/tables", "/settings", "/dashboard", "/dashboard/dashboard.js" })
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"raft{path}")).StatusCode);
-        if (scheme == "https") (await RunAsAsync("ada", "status")).Fails(ExitCode.NotAllowed, "'ada' is no operator");
+        if (scheme == "https") (await RunAsAsync("ada", "status")).Fails(ExitCode.NotAllowed, "'ada' is not an operator");
     }
 
     [Fact]

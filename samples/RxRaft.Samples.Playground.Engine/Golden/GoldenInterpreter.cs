@@ -60,7 +60,7 @@ internal sealed class GoldenInterpreter(
         "reconnect" => ForEachNode(command, Reconnect),
         "pause-apply" => ForEachNode(command, applyPauses.Pause),
         "resume-apply" => ForEachNode(command, applyPauses.Resume),
-        "cut" => ForLink(command, Cluster.Network.CutLink),
+        "cut" => ForLink(command, Cluster.Network.BlockLink),
         "restore" => ForLink(command, RestoreLink),
         "connect-only" => ConnectOnly(Cluster, ReadNode(command), ReadNodes(command)),
         "heal" => Cluster.Network.HealAll,
@@ -133,7 +133,7 @@ internal sealed class GoldenInterpreter(
         // No link of an isolated node works. So its isolation becomes single cuts, of which one can end.
         foreach (var node in Seq(from, to).Filter(Cluster.Network.IsIsolated).Strict())
         {
-            ForEachLinkOf(node, Cluster.Network.CutLink);
+            ForEachLinkOf(node, Cluster.Network.BlockLink);
             Cluster.Network.ReconnectNode(node);
         }
 
@@ -155,7 +155,7 @@ internal sealed class GoldenInterpreter(
         foreach (var from in cluster.Nodes)
             foreach (var to in cluster.Nodes)
                 if ((from == node && others.Contains(to)) || (to == node && others.Contains(from))) cluster.Network.HealLink(from, to);
-                else cluster.Network.CutLink(from, to);
+                else cluster.Network.BlockLink(from, to);
     };
 
     private Action AdvanceTime(SimulatedCluster cluster, GoldenCommand command)

@@ -16,7 +16,7 @@ internal sealed class FeedEndpoint<TState>(
     Func<HttpContext, FeedStart, CancellationToken, IAsyncEnumerable<FeedItem<TState>>> read,
     Func<TState, HttpContext, object?> projectReset, Func<FeedItem<TState>.Applied, HttpContext, object?> projectApplied)
 {
-    /// <summary>A node that is cut off sends no marks. The browser then reconnects, and a load balancer can choose another node.</summary>
+    /// <summary>An isolated node sends no caught-up events. The browser then reconnects, and a load balancer can choose another.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(10);
 
     private JsonSerializerOptions? json;
@@ -65,7 +65,7 @@ internal sealed class FeedEndpoint<TState>(
             ? position
             : null;
 
-    /// <returns>Where to begin again if the browser needs a reset; null if the feed has ended.</returns>
+    /// <returns>Where to begin again if the browser needs a reset; null if the change feed has ended.</returns>
     private async Task<FeedStart?> ForwardAsync(HttpContext http, FeedStart start, EventWriter events, CancellationTokenSource end)
     {
         var after = start.After;

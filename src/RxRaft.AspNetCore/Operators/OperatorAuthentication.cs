@@ -62,7 +62,7 @@ internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host,
         if (!ClientPermissions.Find(options.Clients, owner).IsOperator)
         {
             audit.LogStranger(owner.Name, http.Connection.RemoteIpAddress);
-            return $"The client '{owner.Name}' is no operator: set Clients:{owner.Name}:IsOperator at every node";
+            return $"The client '{owner.Name}' is not an operator: set Clients:{owner.Name}:IsOperator at every node";
         }
 
         SignIn(http, owner.Name);

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RxRaft.Coordination;
 
-/// <summary>Lets the leader say which owners have died, since they cannot do so themselves.</summary>
+/// <summary>Lets the leader say which owners have crashed, since they cannot do so themselves.</summary>
 /// <remarks>It shares its category and its ids with <see cref="LogMessages"/>.</remarks>
 internal static partial class ExpiryLog
 {
@@ -54,6 +54,6 @@ internal static partial class ExpiryLog
 
     [LoggerMessage(97, LogLevel.Warning,
         "In the state machine '{StateMachine}', the leases of these owners have expired, "
-        + "because they have died, hang or are cut off: {Owners}")]
+        + "because they have crashed, hang or are unreachable: {Owners}")]
     private static partial void OwnersExpired(this ILogger logger, Exception? failure, string stateMachine, string owners);
 }

@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Coordination;
 
-/// <summary>One claim on the lease of a <see cref="LeaseKeeper"/>. Thread-safe. Calls after its end do nothing.</summary>
+/// <summary>One claim on the lease of a <see cref="LeaseKeeper"/>. Thread-safe. Calls after the claim has ended do nothing.</summary>
 [Experimental("RXRAFT002")]
 public sealed class LeaseHandle : IDisposable
 {
@@ -21,10 +21,10 @@ public sealed class LeaseHandle : IDisposable
     /// <summary>The id for the command that calls <see cref="LeaseTable.Attach"/>.</summary>
     public LeaseId Id { get; }
 
-    /// <summary>Cancelled when the claim is lost. That happens before the cluster gives it to another process.</summary>
+    /// <summary>Cancelled when the claim is lost, which happens before the cluster gives the claim to another process.</summary>
     /// <remarks>
-    /// Reading this property checks the clock, because after a pause of the process its caller may run before the timer does. Callbacks
-    /// run on a thread of their own. One that blocks delays the rest of this token, but other claims only if 256 block at once.
+    /// Reading this property checks the clock, because after a process pause the caller may run before the timer does. Callbacks run on
+    /// their own thread. A blocking callback delays the other callbacks of this token. It delays other claims only if 256 block at once.
     /// </remarks>
     public CancellationToken Lost
     {
@@ -35,7 +35,7 @@ public sealed class LeaseHandle : IDisposable
         }
     }
 
-    /// <summary>For how long the claim lasts without a further renewal. Zero once it is lost or disposed.</summary>
+    /// <summary>How long the claim lasts without another renewal. Zero once the claim is lost or disposed.</summary>
     /// <remarks>A cleanup should wait for the cluster no longer than this.</remarks>
     public TimeSpan RemainingTime => keeper.Schedule.GetRemainingTime(Id.Number, keeper.Now);
 
@@ -60,7 +60,7 @@ public sealed class LeaseHandle : IDisposable
     /// <summary>Set within a step of the keeper, a moment before the token is cancelled.</summary>
     internal bool IsLost { get; set; }
 
-    /// <summary>Returns the id of the lease for <see cref="LeaseTable.Attach"/>. It waits only if the process has had none.</summary>
+    /// <summary>Returns the id of the lease for <see cref="LeaseTable.Attach"/>. Waits only if the process has had no lease.</summary>
     /// <exception cref="RaftRequestException">The cluster has not opened the lease, or the claim is lost already.</exception>
     /// <exception cref="InvalidOperationException">The cluster refuses a lease to this process. The message says what to do.</exception>
     /// <exception cref="ObjectDisposedException">The node or the client has ended.</exception>
@@ -73,15 +73,15 @@ public sealed class LeaseHandle : IDisposable
         throw new RaftRequestException(RequestFailure.Unavailable, "The cluster has not opened the lease of this process in time");
     }
 
-    /// <summary>Asks for the call of <c>onHeld</c>, which follows as soon as the lease has half of its time left.</summary>
+    /// <summary>Requests the call of <c>onHeld</c>. The call follows as soon as the lease has at least half of its time left.</summary>
     /// <param name="fencingToken">The token that the cluster has issued to this claim.</param>
     /// <remarks>Without this call, the keeper learns of the token with its next renewal.</remarks>
     public void Hold(long fencingToken) => keeper.Step(new LeaseInput.Wanted(Id.Number, fencingToken));
 
-    /// <summary>Gives the claim up, without cancelling <see cref="Lost"/>. The next renewal ends it, if the cluster still has it.</summary>
+    /// <summary>Gives up the claim without cancelling <see cref="Lost"/>. The next renewal ends the claim, if it still exists.</summary>
     public void Dispose() => keeper.Remove(this);
 
-    /// <summary>Says after the disposal that the cluster does not have the claim. The next renewal then need not name it.</summary>
+    /// <summary>Reports, after disposal, that the cluster does not have the claim. The next renewal then omits the claim.</summary>
     public void ConfirmRelease() => keeper.Step(new LeaseInput.Forgotten(Id.Number));
 
     internal void EndWait(bool isOpen) => attached.TrySetResult(isOpen);

@@ -6,9 +6,9 @@ using System.Text.Json.Serialization;
 
 namespace RxRaft.Coordination;
 
-/// <summary>Identifies a lease, or a claim that is attached to one. In JSON it is a text, so it can be the key of a dictionary.</summary>
+/// <summary>Identifies a lease, or a claim that is attached to a lease. In JSON it is a string, so it can be a dictionary key.</summary>
 /// <param name="Holder">The random id of a <see cref="LeaseKeeper"/>.</param>
-/// <param name="Number">The keeper uses each number once.</param>
+/// <param name="Number">A number that the keeper uses only once.</param>
 [JsonConverter(typeof(LeaseIdJsonConverter))]
 [SuppressMessage("Design", "CA1036", Justification = "The order has no meaning: it is only for sorted collections")]
 public readonly record struct LeaseId(Guid Holder, long Number) : IComparable<LeaseId>
@@ -19,7 +19,7 @@ public readonly record struct LeaseId(Guid Holder, long Number) : IComparable<Le
     /// <summary>Returns the holder, a slash and the number.</summary>
     public override string ToString() => TextFormat.Invariant($"{Holder}/{Number}");
 
-    /// <summary>Reads the text of <see cref="ToString"/>.</summary>
+    /// <summary>Parses the text that <see cref="ToString"/> returns.</summary>
     /// <returns>False if the text is null or has another form.</returns>
     public static bool TryParse(string? text, out LeaseId id)
     {

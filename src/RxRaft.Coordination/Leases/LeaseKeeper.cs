@@ -12,9 +12,8 @@ namespace RxRaft.Coordination;
 
 /// <summary>Renews this process's lease in one state machine, and reports a loss before the cluster ends it. Thread-safe.</summary>
 /// <remarks>
-/// After <c>AddLeaseStateMachine</c>, inject it with the name of that state machine as the key.
-/// It opens the lease for the first claim, and closes it after
-/// about a lifetime without claims. It does not need the thread pool.
+/// After <c>AddLeaseStateMachine</c>, inject the keeper as a keyed service. The key is the name of the state machine. The keeper opens the
+/// lease for the first claim, and closes it after about one lifetime without claims. It does not need the thread pool.
 /// </remarks>
 [Experimental("RXRAFT002")]
 public sealed class LeaseKeeper : IDisposable
@@ -39,19 +38,19 @@ public sealed class LeaseKeeper : IDisposable
         runner = new(scheduler, () => Now, schedule, static () => new LeaseInput.Tick(), Perform);
     }
 
-    /// <summary>The random first part of the ids of its leases and claims.</summary>
+    /// <summary>The random id of this keeper. It is the <see cref="LeaseId.Holder"/> of all its leases and claims.</summary>
     public Guid Holder { get; }
 
     /// <summary>The host, the program and the process id, as in <c>web-1/Shop/4711</c>.</summary>
     public string Process { get; }
 
-    /// <summary>The time after which the cluster ends the lease if this process falls silent.</summary>
+    /// <summary>The time after which the cluster ends the lease if this process stops renewing it.</summary>
     public TimeSpan Lifetime { get; }
 
-    /// <summary>The highest fencing token of its claims so far, or 0. For <see cref="LeaseTable.FindTokenProblem"/>.</summary>
+    /// <summary>The highest fencing token of the claims so far, or 0. Pass it to <see cref="LeaseTable.FindTokenProblem"/>.</summary>
     public long SeenToken => Schedule.SeenToken;
 
-    /// <summary>Whether a caller may block its thread until the cluster answers. False in virtual time, which has only one.</summary>
+    /// <summary>Whether a caller may block its thread until the cluster answers. False in virtual time, which has one thread.</summary>
     public bool CanBlock => time.HasThreads;
 
     /// <summary>Calls <see cref="WorkTracker.Hold"/> for a resource; null outside a simulation.</summary>
@@ -66,9 +65,9 @@ public sealed class LeaseKeeper : IDisposable
 
     /// <summary>Creates a keeper in a process without a host.</summary>
     /// <param name="client">A client that has the state machine.</param>
-    /// <param name="stateMachine">The nodes have added it with <c>AddLeaseStateMachine</c>.</param>
+    /// <param name="stateMachine">A state machine that the nodes have added with <c>AddLeaseStateMachine</c>.</param>
     /// <param name="options">The lifetime of the leases.</param>
-    /// <param name="scheduler">Runs the renewals. Dispose of it, and of the client, after the keeper.</param>
+    /// <param name="scheduler">Runs the renewals. Dispose of the keeper first, and then of the scheduler and the client.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     public static LeaseKeeper Create<TState>(
         RaftClient client, LeaseStateMachine<TState> stateMachine, LeaseOptions options, LeaseScheduler scheduler)
@@ -85,7 +84,7 @@ public sealed class LeaseKeeper : IDisposable
     /// <summary>Adds a claim. Call this before you propose the command that attaches it to the lease.</summary>
     /// <param name="onHeld">Gets the fencing token, at most once: see <see cref="LeaseHandle.Hold"/>.</param>
     /// <param name="onLost">Gets the reason in English, at most once, after <see cref="LeaseHandle.Lost"/> was cancelled.</param>
-    /// <param name="resource">What it protects, such as <c>lock invoices</c>. A swarm test targets its holder, unless this is null.</param>
+    /// <param name="resource">What the claim protects, such as <c>lock invoices</c>. If set, fault injection targets the holder.</param>
     /// <exception cref="ObjectDisposedException">The keeper was disposed.</exception>
     /// <remarks>Both functions run on any thread, also on the one that renews. They must neither block nor throw.</remarks>
     public LeaseHandle Add(Action<long> onHeld, Action<string> onLost, string? resource = null)
@@ -101,7 +100,7 @@ public sealed class LeaseKeeper : IDisposable
         return handle;
     }
 
-    /// <summary>Loses all claims. The lease is left to expire, because their holders may still be at work.</summary>
+    /// <summary>Marks all claims as lost. The lease is left to expire, because the holders of the claims may still be working.</summary>
     public void Dispose()
     {
         if (IgnoresDisposal) return;

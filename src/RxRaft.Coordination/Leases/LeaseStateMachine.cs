@@ -13,7 +13,7 @@ namespace RxRaft.Coordination;
 public abstract class LeaseStateMachine<TState>(JsonSerializerOptions? options = null, IEnumerable<Type>? commandTypes = null)
     : RaftStateMachine<TState>(options, commandTypes), IHostedStateMachine
 {
-    /// <summary>How often holders renew, from 3 to 100. With more, they outlast longer outages. By default 3.</summary>
+    /// <summary>How often holders renew per lifetime, from 3 to 100. With more renewals, they survive longer outages. Default: 3.</summary>
     public virtual int RenewalsPerLifetime => 3;
 
     internal sealed override CommandAdmission<TState> Admit => (command, client) =>
@@ -22,11 +22,11 @@ public abstract class LeaseStateMachine<TState>(JsonSerializerOptions? options =
     /// <summary>Returns the leases of a state.</summary>
     public abstract LeaseTable GetLeases(TState state);
 
-    /// <summary>Returns the command that carries one for the leases.</summary>
+    /// <summary>Wraps a <see cref="LeaseCommand"/> in a command of this state machine.</summary>
     public abstract ICommand<TState, LeaseResult> Wrap(LeaseCommand command);
 
     /// <summary>Returns whether a remote client may propose a command. It must not act on the lease of another holder.</summary>
-    /// <param name="command">For one that <c>Wrap</c> has created, ask <see cref="LeaseCommand.IsAllowed"/>.</param>
+    /// <param name="command">For a command that <c>Wrap</c> has created, call <see cref="LeaseCommand.IsAllowed"/>.</param>
     /// <param name="isOwn">Says whether a <see cref="LeaseId.Holder"/> belongs to that client.</param>
     /// <remarks>Runs at the node that receives the command, on any thread. The process of a node may propose all commands.</remarks>
     public abstract bool IsAllowed(ICommand<TState> command, Func<Guid, bool> isOwn);
@@ -35,7 +35,7 @@ public abstract class LeaseStateMachine<TState>(JsonSerializerOptions? options =
     /// <param name="state">A state from just before the expiry.</param>
     /// <param name="lease">The lease of the process.</param>
     /// <param name="claims">The claims that are attached to it.</param>
-    /// <returns>By default the ids of the claims. Without any name, nothing is logged.</returns>
+    /// <returns>The names; by default the ids of the claims. If there are no names, nothing is logged.</returns>
     /// <remarks>Runs at the leader, on any thread. If it throws, the warning has the exception instead of the names.</remarks>
     public virtual IEnumerable<string> DescribeResources(TState state, LeaseId lease, IEnumerable<LeaseId> claims) =>
         claims.Select(claim => $"claim {claim}");

@@ -10,7 +10,7 @@ namespace RxRaft.Coordination;
 /// <summary>The leases of a state machine, their claims, and the counter of its fencing tokens. Immutable. Serialize it as JSON.</summary>
 /// <remarks>
 /// Begin each command with <see cref="Advance"/> or <see cref="Apply"/>, and call <see cref="GetNextTimer"/> and <see cref="ApplyRestore"/>
-/// from the methods with these names. A process has one lease, and all that it holds is a claim that is attached to that lease, as in etcd.
+/// from your methods of the same names. A process has one lease. Everything that it holds is a claim attached to that lease, as in etcd.
 /// Leases: Gray and Cheriton, 1989. Fencing tokens: the sequencers of Chubby, Burrows 2006, §2.4.
 /// </remarks>
 [Experimental("RXRAFT002")]
@@ -40,7 +40,7 @@ public sealed record LeaseTable
     /// <summary>The highest fencing token so far. It may be raised, but never lowered.</summary>
     public long LastToken { get; init; }
 
-    /// <summary>Whether holders from before a restore may still be at work, unknown to this table. Issue no token meanwhile.</summary>
+    /// <summary>Whether holders from before a restore, unknown to this table, may still be working. If so, issue no token.</summary>
     /// <remarks>The pause ends in a call of <see cref="Apply"/>, for which <see cref="GetNextTimer"/> has a timer.</remarks>
     [JsonIgnore]
     public bool IsPaused => PauseEnd != TimeSpan.MaxValue;
@@ -77,7 +77,7 @@ public sealed record LeaseTable
     public static IReadOnlyList<string> Columns { get; } = ["process", "age", "lease"];
 
     /// <summary>The generated JSON contracts of this type, <see cref="LeaseCommand"/> and <see cref="LeaseResult"/>.</summary>
-    /// <remarks>A state machine that has a JSON context must put these before it, because that context cannot see their members.</remarks>
+    /// <remarks>A state machine with a JSON context must put these contracts first, because its context cannot see their members.</remarks>
     public static IJsonTypeInfoResolver JsonContracts => LeaseJson.Default;
 
     /// <summary>Returns whether a lifetime is from 1 s to 1 h.</summary>
@@ -96,17 +96,17 @@ public sealed record LeaseTable
     public IReadOnlyList<string> Describe(LeaseId id, DateTimeOffset now) =>
         Describe(id, Claims.GetValueOrDefault(id)?.Since ?? Entries[id].Since, now);
 
-    /// <summary>Raises the tokens with the term, so that they grow also after a loss of data.</summary>
-    /// <param name="context">That of the command.</param>
+    /// <summary>Raises the token counter according to the term, so that tokens keep growing even after a loss of data.</summary>
+    /// <param name="context">The context of the command.</param>
     public LeaseTable Advance(ApplyContext context)
     {
         var minToken = checked((long)context.Term.Value * TokensPerTerm);
         return LastToken >= minToken ? this : this with { LastToken = minToken, TermStart = minToken };
     }
 
-    /// <summary>Says what to do if a process knows a token above the counter. Then grant nothing to that process.</summary>
-    /// <param name="seenToken">Its <see cref="LeaseKeeper.SeenToken"/>.</param>
-    /// <remarks>The table does not keep the token. It may be wrong, and must not harm other processes.</remarks>
+    /// <summary>Returns advice if a process has seen a token above the counter. In that case, grant nothing to the process.</summary>
+    /// <param name="seenToken">The <see cref="LeaseKeeper.SeenToken"/> of the process.</param>
+    /// <remarks>The table does not store the token, because a wrong token must not harm other processes.</remarks>
     public Option<string> FindTokenProblem(long seenToken) => LastToken >= seenToken
         ? None
         : TextFormat.Invariant($"This process has seen the fencing token {seenToken}, but the next would be {LastToken + 1}. ")
@@ -117,7 +117,7 @@ public sealed record LeaseTable
     /// <param name="claim">The <see cref="LeaseHandle.Id"/>.</param>
     /// <param name="lease">From <see cref="LeaseHandle.WaitForLeaseAsync"/>.</param>
     /// <param name="issuesToken">Whether the claim gets a fencing token now. In any case, <see cref="LastToken"/> grows by one.</param>
-    /// <param name="context">That of the command.</param>
+    /// <param name="context">The context of the command.</param>
     /// <exception cref="ArgumentException">The id is in use, or the lease is not open or has another holder.</exception>
     public LeaseTable Attach(LeaseId claim, LeaseId lease, bool issuesToken, ApplyContext context)
     {
@@ -130,7 +130,7 @@ public sealed record LeaseTable
 
     /// <summary>Gives the next fencing token to a claim. It is the <see cref="LastToken"/> of the result.</summary>
     /// <exception cref="KeyNotFoundException">The claim does not exist.</exception>
-    /// <remarks>The holder learns of it with its next renewal, or earlier by <see cref="LeaseHandle.Hold"/>.</remarks>
+    /// <remarks>The holder learns the token with its next renewal, or earlier through <see cref="LeaseHandle.Hold"/>.</remarks>
     public LeaseTable IssueToken(LeaseId claim, ApplyContext context)
     {
         var before = Claims[claim];
@@ -138,7 +138,7 @@ public sealed record LeaseTable
         return SetClaim(claim, before, new(before.Lease, issued, before.Claim.Token == 0 ? context.WallClock : before.Since));
     }
 
-    /// <summary>Ends a claim, if it exists. Do that only when its holder asks for it, because the holder may rely on it.</summary>
+    /// <summary>Ends a claim, if it exists. Call this only when the holder asks for it, because the holder may rely on it.</summary>
     public LeaseTable Remove(LeaseId claim)
     {
         if (Claims.GetValueOrDefault(claim) is not { } entry) return this;
@@ -178,7 +178,7 @@ public sealed record LeaseTable
     }
 
     /// <summary>Refuses all further renewals of the leases. They stay for one lifetime, since their holders may still be at work.</summary>
-    /// <remarks>The latest holders are missing, so the table <see cref="IsPaused"/> for its longest lifetime: 10 s to 1 min.</remarks>
+    /// <remarks>The backup lacks the latest holders, so <see cref="IsPaused"/> is true for the longest lifetime: 10 s to 1 min.</remarks>
     public LeaseTable ApplyRestore(ApplyContext context)
     {
         var pause = Durations.Min(Durations.Max(LongestLifetime, MinRestorePause), MaxRestorePause);

@@ -8,10 +8,10 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Coordination;
 
-/// <summary>Turns requests to a state machine into observables. It alone chooses their threads, retries and resubscribes.</summary>
+/// <summary>Turns requests to a state machine into observables, and decides their threads, retries and resubscriptions.</summary>
 /// <remarks>
-/// There is one rule. A <see cref="RaftRequestException"/> can end by itself, or with a deployment, so the request is repeated after half
-/// a second. Any other failure is the end of the node or client in this process, and is passed on.
+/// The cause of a <see cref="RaftRequestException"/> can disappear by itself or with a deployment, so the request is repeated after half a
+/// second. Any other failure means that the node or client in this process has ended, and is passed on.
 /// </remarks>
 [Experimental("RXRAFT002")]
 public static class RequestRetries
@@ -19,8 +19,8 @@ public static class RequestRetries
     internal static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Subscribes again half a second after each <see cref="RaftRequestException"/>, and passes other errors on.</summary>
-    /// <param name="requests">An observed query, or another request that may be repeated.</param>
-    /// <param name="timers">Times the backoff, such as <see cref="RaftProcess.LeaseScheduler"/>.</param>
+    /// <param name="requests">A live query, or another request that may be repeated.</param>
+    /// <param name="timers">The scheduler for the backoff, such as <see cref="RaftProcess.LeaseScheduler"/>.</param>
     /// <param name="onFailure">Gets each failure before its backoff. If it throws, its exception ends the result.</param>
     /// <exception cref="ArgumentNullException">The requests or the timers are null.</exception>
     public static IObservable<T> RetryRequests<T>(this IObservable<T> requests, IScheduler timers, Action<Exception>? onFailure = null)

@@ -7,8 +7,8 @@ namespace RxRaft.Coordination;
 
 /// <summary>Reads and changes the settings of the cluster. Inject it after <c>AddSettings</c>. Thread-safe.</summary>
 /// <remarks>
-/// A change reaches the configuration of each process a moment after it is applied, also that of this one.
-/// <see cref="SettingsChange"/> has the rules for keys and values. Together they have at most 4,096 keys and 131,072 characters.
+/// A change reaches the configuration of each process, including this one, a moment after it is applied. <see cref="SettingsChange"/>
+/// describes the rules for keys and values. All settings together have at most 4,096 keys and 131,072 characters.
 /// </remarks>
 public sealed class RaftSettings
 {
@@ -25,7 +25,7 @@ public sealed class RaftSettings
     internal RaftSettings(IRaftClient<SettingsState> client, SettingsCalls calls, RaftProcess process) =>
         (this.client, this.calls, this.process) = (client, calls, process);
 
-    /// <summary>All settings of the cluster, now and after changes, with the rules of <c>IRaftClient.Observe</c>.</summary>
+    /// <summary>A live query of all settings of the cluster. The rules of <c>IRaftClient.Observe</c> apply.</summary>
     public IObservable<IReadOnlyDictionary<string, string>> Values =>
         client.Observe(SettingsStateMachine.Values).Select(latest => latest.Values);
 
@@ -39,7 +39,7 @@ public sealed class RaftSettings
     public Task SetAsync(string key, string value, CancellationToken cancellationToken = default) =>
         ChangeAsync(new SettingsChange().Set(key, value), cancellationToken);
 
-    /// <summary>Applies a change as a whole, and at most once.</summary>
+    /// <summary>Applies a change atomically, and at most once.</summary>
     /// <exception cref="ArgumentException">
     /// The options of this process or of a node reject a value, a key is invalid, or the settings would be too large. The message names
     /// the key. Nothing has changed.
@@ -55,7 +55,7 @@ public sealed class RaftSettings
     /// <returns>One rejection, if possible one that this change has caused. Null if no process has reported one in time.</returns>
     /// <inheritdoc cref="ChangeAsync" path="/exception"/>
     /// <remarks>
-    /// A rejected change stays stored, and fails the start of each process with those options: correct it, or call <see cref="UndoAsync"/>.
+    /// A rejected change stays stored, and no process with those options can start. Correct the change, or call <see cref="UndoAsync"/>.
     /// The change also stays if the wait is cancelled, or if the reports cannot be read.
     /// </remarks>
     public async Task<SettingsRejection?> ChangeAndWaitAsync(SettingsChange change, CancellationToken cancellationToken = default)
@@ -70,13 +70,14 @@ public sealed class RaftSettings
         return new SettingsRejection(revision, report);
     }
 
-    /// <summary>Gives the keys of one change the values that they had before it. That is a new change.</summary>
+    /// <summary>Restores the values that the keys of one change had before that change. The undo is itself a new change.</summary>
     /// <param name="revision">From a <see cref="SettingsRejection"/>, or from <c>rxraft settings history</c>.</param>
     /// <param name="cancellationToken">Ends the wait. The undo may still be applied.</param>
+    /// <remarks>The history keeps at most the last 100 changes. A replaced list or section counts as one value.</remarks>
     /// <exception cref="ArgumentException">The options of this process or of a node reject those values. Nothing has changed.</exception>
     /// <exception cref="RaftRequestException">
-    /// The undo has timed out, or was rejected. If one of the keys has got another value since, or the history lacks the revision, the
-    /// cause is <see cref="RejectionCause.ConditionFailed"/>.
+    /// The undo has timed out, or was rejected. If one of the keys has been given another value since, or the history lacks the revision,
+    /// the cause is <see cref="RejectionCause.ConditionFailed"/>.
     /// </exception>
     public Task UndoAsync(long revision, CancellationToken cancellationToken = default) =>
         ApplyOrThrowAsync(new SettingsCommand.Undo(revision, process.Name), cancellationToken);

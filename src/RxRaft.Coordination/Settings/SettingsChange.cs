@@ -22,9 +22,9 @@ public sealed class SettingsChange
         return Write(new(key, value));
     }
 
-    /// <summary>Returns a change that also replaces a list as a whole, also one from another source such as a file.</summary>
-    /// <param name="key">That of the list, such as <c>Limits:Partners</c>.</param>
-    /// <param name="items">Its new items, in their order. There may be none.</param>
+    /// <summary>Returns a change that also replaces a whole list, even a list from another source such as a file.</summary>
+    /// <param name="key">The key of the list, such as <c>Limits:Partners</c>.</param>
+    /// <param name="items">The new items, in order. The list may be empty.</param>
     /// <exception cref="ArgumentException">The key is invalid, or an item is null or too long.</exception>
     public SettingsChange SetList(string key, params IEnumerable<string> items)
     {
@@ -34,24 +34,24 @@ public sealed class SettingsChange
 
     /// <summary>Returns a change that also empties a section, and hides what other sources have in it. Set its new keys next.</summary>
     /// <exception cref="ArgumentException">The key is invalid.</exception>
-    /// <remarks>The cluster stores that as the key <c>section:$replace</c>. <see cref="Remove"/> of the section ends it.</remarks>
+    /// <remarks>The cluster stores this as the key <c>section:$replace</c>. To end it, call <see cref="Remove"/> for the section.</remarks>
     public SettingsChange Replace(string section) => Remove(section).Set(SettingsKeys.CreateReplaceMark(section), "true");
 
-    /// <summary>Returns a change that also removes a key and all keys below it. The other sources then count again.</summary>
+    /// <summary>Returns a change that also removes a key and all keys below it. The values of the other sources then apply again.</summary>
     /// <exception cref="ArgumentException">The key is invalid.</exception>
     public SettingsChange Remove(string key) => Write(new(key, Value: null));
 
-    /// <summary>Returns a change that is only applied if a key has a value before it (compare-and-set).</summary>
-    /// <param name="key">Any key, also one that the change does not write.</param>
+    /// <summary>Returns a change that is applied only if a key has the expected value before the change (compare-and-set).</summary>
+    /// <param name="key">Any key, even a key that the change does not write.</param>
     /// <param name="expected">Compared ordinally. Null if the key must not exist in the cluster.</param>
     /// <exception cref="ArgumentException">The key is invalid, or the value is too long.</exception>
     public SettingsChange If(string key, string? expected) =>
         new() { Command = Command with { Conditions = Add(Command.Conditions, new(key, expected)) } };
 
-    /// <summary>Returns a change that names its author in the history. By default that is the process.</summary>
-    /// <param name="author">Such as the user of a page. The cluster does not check it, and keeps the first 200 characters.</param>
-    /// <exception cref="ArgumentException">It is null or empty.</exception>
-    /// <remarks>With TLS, the node puts the name from a remote client's certificate before it.</remarks>
+    /// <summary>Returns a change that names its author in the history. By default, the author is the process.</summary>
+    /// <param name="author">For example the name of a user. The cluster does not check it, and keeps the first 200 characters.</param>
+    /// <exception cref="ArgumentException">The author is null or empty.</exception>
+    /// <remarks>With TLS, the node puts the name from a remote client's certificate before the author.</remarks>
     public SettingsChange By(string author)
     {
         ArgumentException.ThrowIfNullOrEmpty(author);

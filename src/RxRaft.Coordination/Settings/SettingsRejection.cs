@@ -1,7 +1,7 @@
 namespace RxRaft.Coordination;
 
 /// <summary>The report of a running process that has kept its values instead of taking a stored change. Immutable.</summary>
-/// <remarks>It has no error message, because that may quote a secret. The log of the process has the exception.</remarks>
+/// <remarks>The report has no error message, because the message may quote a secret. The log of the process has the exception.</remarks>
 public sealed class SettingsRejection
 {
     private readonly RejectionReport report;
@@ -17,10 +17,10 @@ public sealed class SettingsRejection
     /// <summary>The type of the options that are invalid, and their name if they have one.</summary>
     public string Options => report.Options;
 
-    /// <summary>The setting that has most likely made them invalid.</summary>
+    /// <summary>The setting that most likely made the options invalid.</summary>
     public string Key => report.Key;
 
-    /// <summary>Whether this change has made them invalid. If false, they are invalid without it too, so an undo would not help.</summary>
+    /// <summary>Whether this change made the options invalid. If false, they are invalid without it too, so an undo cannot help.</summary>
     public bool IsCausedByChange => report.IsCausedByChange;
 
     /// <summary>Names the key, the options and the process, in English.</summary>

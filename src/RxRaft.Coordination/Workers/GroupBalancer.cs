@@ -3,7 +3,7 @@ using System.Linq;
 
 namespace RxRaft.Coordination;
 
-/// <summary>Gives each partition a home, as a partition of Kafka has a preferred leader. Homes change only when members do.</summary>
+/// <summary>Gives each partition a preferred owner, like Kafka's preferred leader. It changes only when the members do.</summary>
 /// <remarks>It knows nothing of failures. Each rule reads only the members that it changes.</remarks>
 internal static class GroupBalancer
 {
@@ -51,11 +51,11 @@ internal static class GroupBalancer
         group.Evict(id, Revocation.Drain);
     }
 
-    /// <summary>Gives homes to the free partitions, and moves as few others as it takes until shares differ by at most one.</summary>
-    public static void Balance(this GroupEditor group)
+    /// <summary>Assigns the free partitions, and moves as few others as it takes until shares differ by at most one.</summary>
+    public static void Rebalance(this GroupEditor group)
     {
         group.ChooseNumberOfPartitions();
-        if (group.State.GetRecord(0).Home is { } home) group.ReviewTolerance(home);
+        if (group.State.GetRecord(0).PreferredOwner is { } preferred) group.ReviewTolerance(preferred);
         if (group.State.GetRecord(0).Fallback is { } fallback) group.ReviewTolerance(fallback);
         if (group.State.Receivers.IsEmpty) return;
 
@@ -82,24 +82,24 @@ internal static class GroupBalancer
         group.Evict(id, Revocation.Unhealthy);
     }
 
-    /// <summary>Takes away a member's share, and sends home the partitions that were passed to it.</summary>
+    /// <summary>Takes away a member's share, and fails back the partitions that were passed to it.</summary>
     private static void Evict(this GroupEditor group, Guid id, Revocation reason)
     {
         var member = group.State.Members[id];
-        foreach (var (order, number) in member.Share) group.SetHome(number, home: null, order, reason);
-        foreach (var number in member.Guests) group.ReturnHome(number, reason);
+        foreach (var (order, number) in member.Share) group.SetPreferredOwner(number, preferred: null, order, reason);
+        foreach (var number in member.Guests) group.FailBack(number, reason);
     }
 
     /// <remarks>
     /// A random half of a lost member's share moves last. Otherwise each start in a crash loop would take the same partitions, and healthy
     /// ones would never get away from one that kills its owners.
     /// </remarks>
-    private static void Place(this GroupEditor group, int number, Guid home)
+    private static void Place(this GroupEditor group, int number, Guid preferred)
     {
         var order = group.State.LastOrder + 1;
         group.State = group.State with { LastOrder = order };
         var movesLast = group.HasLostMember && Randomness.Mix((ulong)order) % 2 == 0;
-        group.SetHome(number, home, movesLast ? -order : order, Revocation.Balance);
+        group.SetPreferredOwner(number, preferred, movesLast ? -order : order, Revocation.Rebalance);
     }
 
     /// <summary>Returns the best member with the fewest partitions. Of equal ones, that whose process has the least other work.</summary>
@@ -137,7 +137,7 @@ internal static class GroupBalancer
 
     /// <summary>Follows the number that most members ask for, as soon as no work runs under the old one.</summary>
     /// <remarks>
-    /// One process in a crash loop leaves many members behind, so a vote for another number must outlast a lease. While a run hangs, no
+    /// One process in a crash loop leaves many members behind, so a vote for another number must outlast a lease. While work hangs, no
     /// other could start under a new number, so the old one stays. A second attempt waits, or slow work would never get the new one.
     /// </remarks>
     private static void ChooseNumberOfPartitions(this GroupEditor group)

@@ -27,8 +27,8 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
 
     public bool IsService => name.StartsWith(SingletonGroup.Prefix, StringComparison.Ordinal);
 
-    /// <summary>False for a job or a singleton service, which stays where it works. Its home is only where it has begun.</summary>
-    public bool ReturnsWork => !IsJob && !IsService;
+    /// <summary>False for a job or a singleton service, which stays where it works. It only starts at its preferred owner.</summary>
+    public bool FailsBack => !IsJob && !IsService;
 
     public TimeSpan Now => table.Context.ElapsedTime;
 
@@ -62,25 +62,29 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
         State = State with
         {
             Records = State.Records.SetItem(number, after),
-            Free = after.Home is null ? State.Free.Add(number) : State.Free.Remove(number),
+            Free = after.PreferredOwner is null ? State.Free.Add(number) : State.Free.Remove(number),
             Reviews = Replace(State.Reviews, GetReview(before), GetReview(after)),
-            Deaths = before.Deaths == after.Deaths ? State.Deaths : State.Deaths.Except(GetDeaths(before)).Union(GetDeaths(after)),
+            Crashes = before.Crashes == after.Crashes ? State.Crashes : State.Crashes.Except(GetCrashes(before)).Union(GetCrashes(after)),
         };
-        if ((before.Home, before.Order) != (after.Home, after.Order))
+        if ((before.PreferredOwner, before.Order) != (after.PreferredOwner, after.Order))
         {
-            if (before.Home is { } old) Update(old, member => member with { Share = member.Share.Remove(new(before.Order, number)) });
-            if (after.Home is { } next) Update(next, member => member with { Share = member.Share.Add(new(after.Order, number)) });
+            if (before.PreferredOwner is { } old)
+                Update(old, member => member with { Share = member.Share.Remove(new(before.Order, number)) });
+            if (after.PreferredOwner is { } next)
+                Update(next, member => member with { Share = member.Share.Add(new(after.Order, number)) });
         }
 
         if (before.Fallback != after.Fallback)
         {
-            if (before.Fallback is { } old) Update(old, member => member with { Guests = member.Guests.Remove(number) });
-            if (after.Fallback is { } next) Update(next, member => member with { Guests = member.Guests.Add(number) });
+            if (before.Fallback is { } old)
+                Update(old, member => member with { Guests = member.Guests.Remove(number) });
+            if (after.Fallback is { } next)
+                Update(next, member => member with { Guests = member.Guests.Add(number) });
         }
 
         PartitionReview? GetReview(PartitionRecord record) => record.NextReview is { } time ? new(time, number) : null;
 
-        IEnumerable<OwnerDeath> GetDeaths(PartitionRecord record) => record.Deaths.Select(holder => new OwnerDeath(holder, number));
+        IEnumerable<OwnerCrash> GetCrashes(PartitionRecord record) => record.Crashes.Select(holder => new OwnerCrash(holder, number));
     }
 
     /// <summary>Gives an owner an assignment with the history of its partition, and notifies the owner.</summary>
@@ -110,7 +114,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
     public void RenewAssignment(int number)
     {
         var history = GetHistory(State.Records[number]);
-        JobTable.LoseOwner(table, name, hasDied: false);
+        JobTable.LoseOwner(table, name, hasCrashed: false);
         UpdateAssignment(number, assignment => assignment with { Token = table.IssueToken(), History = history });
     }
 
@@ -134,7 +138,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
         Recheck(number);
     }
 
-    public void Recheck(int number) => moves.TryAdd(number, Revocation.Balance);
+    public void Recheck(int number) => moves.TryAdd(number, Revocation.Rebalance);
 
     /// <summary>Forgets all partitions, and begins with another number. No partition may have an owner.</summary>
     public void Reset(int partitions)
@@ -202,7 +206,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
     private void Assign(int number, Guid target)
     {
         var token = table.IssueToken();
-        SetAssignment(number, target, new(number, token, FirstToken: token) { IsOffer = !State.Records[number].Deaths.IsEmpty });
+        SetAssignment(number, target, new(number, token, FirstToken: token) { IsOffer = !State.Records[number].Crashes.IsEmpty });
         State = State with { OwnedCount = State.OwnedCount + 1 };
         Update(target, member => member with { Owned = member.Owned.Add(number) });
     }

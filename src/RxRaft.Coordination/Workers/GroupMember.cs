@@ -5,15 +5,15 @@ namespace RxRaft.Coordination;
 /// <summary>A live member of a group of workers.</summary>
 public sealed record GroupMember
 {
-    /// <summary>Creates one for an object initializer.</summary>
+    /// <summary>Creates a member, for use with an object initializer.</summary>
     public GroupMember() { }
 
     [SetsRequiredMembers]
     internal GroupMember(Guid id, string value) => (Id, Value) = (id, value);
 
-    /// <summary>Random, and new for each call of <see cref="RaftWorkers.Join"/>.</summary>
+    /// <summary>A random id. Each call of <see cref="RaftWorkers.Join"/> creates a new one.</summary>
     public required Guid Id { get; init; }
 
-    /// <summary>What it has passed to that call, such as its address.</summary>
+    /// <summary>The value that the member passed to <see cref="RaftWorkers.Join"/>, such as its address.</summary>
     public required string Value { get; init; }
 }

@@ -15,7 +15,7 @@ internal sealed record GroupState
     /// <summary>Whether all work is being stopped, because most members ask for another number.</summary>
     public bool IsChanging { get; init; }
 
-    /// <summary>Whether the change that the members ask for was already put off once, because a run was stuck.</summary>
+    /// <summary>Whether the change that the members ask for was already put off once, because an execution was stuck.</summary>
     public bool WasChangePutOff { get; init; }
 
     public ImmutableSortedDictionary<Guid, MemberState> Members { get; init; } = ImmutableSortedDictionary<Guid, MemberState>.Empty;
@@ -23,7 +23,7 @@ internal sealed record GroupState
     /// <summary>By their numbers. A partition that nothing has happened to yet is missing.</summary>
     public ImmutableSortedDictionary<int, PartitionRecord> Records { get; init; } = ImmutableSortedDictionary<int, PartitionRecord>.Empty;
 
-    /// <summary>The partitions without a home.</summary>
+    /// <summary>The partitions without a preferred owner.</summary>
     public ImmutableSortedSet<int> Free { get; init; } = [];
 
     /// <summary>The partitions whose work ignores its cancellation.</summary>
@@ -32,8 +32,8 @@ internal sealed record GroupState
     /// <summary>The <see cref="PartitionRecord.NextReview"/> of each partition that has one.</summary>
     public ImmutableSortedSet<PartitionReview> Reviews { get; init; } = [];
 
-    /// <summary>The <see cref="PartitionRecord.Deaths"/> of all partitions, so that a process that returns finds its own.</summary>
-    public ImmutableSortedSet<OwnerDeath> Deaths { get; init; } = [];
+    /// <summary>The <see cref="PartitionRecord.Crashes"/> of all partitions, so that a process that returns finds its own.</summary>
+    public ImmutableSortedSet<OwnerCrash> Crashes { get; init; } = [];
 
     /// <summary>The members that can own partitions, by their standing and then by their shares. The first gets the next.</summary>
     public ImmutableSortedSet<MemberRank> Receivers { get; init; } = [];

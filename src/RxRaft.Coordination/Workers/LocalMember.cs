@@ -52,7 +52,7 @@ internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, 
         var granted = all.FindAll(one => one.Token.Is(assignment.Token));
         var worst = granted.MaxBy(one => one.FailureCount);
 
-        // A run from an earlier ownership does not count: the partition has been given to others since.
+        // An execution from an earlier ownership does not count: the partition has been given to others since.
         var isActive = all.Exists(one => one.ActiveToken.Exists(token => token >= assignment.FirstToken));
         return new(Key.Group, assignment.Number, assignment.Token)
         {
@@ -87,15 +87,15 @@ internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, 
         _ => null,
     };
 
-    /// <summary>Says why a run is cancelled.</summary>
+    /// <summary>Says why an execution is cancelled.</summary>
     public string ExplainStop(int work, int partition) =>
         IsLeaving ? "this process leaves the group"
         : Works[work].IsEnding ? "its caller has cancelled it"
         : Assignments.GetValueOrDefault(partition)?.Revocation switch
         {
-            Revocation.Balance => "it moves to another process, to spread the load",
+            Revocation.Rebalance => "it moves to another process, to spread the load",
             Revocation.Failure => "it moves to another process, after failing here",
-            Revocation.Return => "it fails back to its preferred owner",
+            Revocation.Failback => "it fails back to its preferred owner",
             Revocation.Unhealthy => $"the health check '{HealthCheck}' is unhealthy or does not answer",
             Revocation.NewNumber => "the group changes its number of partitions",
             Revocation.Drain => "the node of this process is being removed",
@@ -105,10 +105,10 @@ internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, 
         };
 }
 
-/// <param name="Unused">The supervisor of a partition that has had no lease and no run.</param>
+/// <param name="Unused">The supervisor of a partition that has had no lease and no execution.</param>
 internal sealed record LocalWork(Supervisor Unused, bool IsEnding)
 {
-    /// <summary>By their partitions. Only those that have a lease or a run.</summary>
+    /// <summary>By their partitions. Only those that have a lease or an execution.</summary>
     public ImmutableSortedDictionary<int, Supervisor> Supervisors { get; init; } = ImmutableSortedDictionary<int, Supervisor>.Empty;
 
     public Supervisor Find(int partition) => Supervisors.GetValueOrDefault(partition) ?? Unused;

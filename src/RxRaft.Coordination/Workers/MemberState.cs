@@ -26,7 +26,7 @@ internal sealed record MemberState(string Value, Guid Holder, int Partitions, Ti
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimeSpan? ToleratedUntil { get; init; }
 
-    /// <summary>The partitions whose home it is.</summary>
+    /// <summary>The partitions whose preferred owner it is.</summary>
     public ImmutableSortedSet<PartitionPlace> Share { get; init; } = [];
 
     /// <summary>The partitions whose <see cref="PartitionRecord.Fallback"/> it is.</summary>

@@ -1,9 +1,9 @@
 namespace RxRaft.Coordination;
 
-/// <summary>One run of work on a partition. Its fencing token is above those of all earlier owners, also after a restore.</summary>
+/// <summary>One execution of work on a partition. Its fencing token is higher than any earlier owner's, even after a restore.</summary>
 public sealed class PartitionContext : WorkContext
 {
-    /// <summary>Creates a context that reports to nothing, for a unit test of your work.</summary>
+    /// <summary>Creates a context for a unit test of your work. Such a context does not report anywhere.</summary>
     /// <param name="number">The value of <see cref="Number"/>.</param>
     /// <param name="fencingToken">The value of <see cref="WorkContext.FencingToken"/>.</param>
     public PartitionContext(int number, long fencingToken) : base(fencingToken) => Number = number;

@@ -2,7 +2,7 @@ using System.Linq;
 
 namespace RxRaft.Coordination;
 
-/// <summary>Decides where a partition goes when its work fails, when it returns home, and how long it waits after deaths.</summary>
+/// <summary>Decides where a partition goes when its work fails, when it fails back, and how long it waits after crashes.</summary>
 /// <remarks>All that these rules remember belongs to one partition. A failure counts against no member, and moves nothing else.</remarks>
 internal static class PartitionFailover
 {
@@ -42,24 +42,25 @@ internal static class PartitionFailover
         group.Move(number, record with { Fallback = next, LeavesAt = null, HasOneTry = true }, Revocation.Failure);
     }
 
-    public static void ReturnHome(this GroupEditor group, int number, Revocation reason)
+    public static void FailBack(this GroupEditor group, int number, Revocation reason)
     {
         var record = group.State.Records[number];
-        var returns = reason == Revocation.Return ? record.Returns + 1 : record.Returns;
-        group.Move(number, record with { Fallback = null, LeavesAt = null, Returns = returns, HasOneTry = group.ReturnsWork }, reason);
+        var returns = reason == Revocation.Failback ? record.Returns + 1 : record.Returns;
+        group.Move(number, record with { Fallback = null, LeavesAt = null, Returns = returns, HasOneTry = group.FailsBack }, reason);
     }
 
-    /// <summary>Gives a partition a new home, and forgets its tries at the old one. Work that runs elsewhere continues there.</summary>
-    /// <param name="home">Null for none.</param>
-    public static void SetHome(this GroupEditor group, int number, Guid? home, long order, Revocation reason)
+    /// <summary>Gives a partition a new preferred owner, and forgets its failbacks. Work that runs elsewhere continues there.</summary>
+    /// <param name="preferred">Null for none.</param>
+    public static void SetPreferredOwner(this GroupEditor group, int number, Guid? preferred, long order, Revocation reason)
     {
         var record = group.State.GetRecord(number);
-        var fallback = record.Fallback == home ? null : record.Fallback;
+        var fallback = record.Fallback == preferred ? null : record.Fallback;
         var leavesAt = fallback is not null && record.LeavesAt is { } due ? Durations.Min(due, group.Now + Stay.Min) : default(TimeSpan?);
-        group.Move(number, record with { Home = home, Order = order, Fallback = fallback, LeavesAt = leavesAt, Returns = 0 }, reason);
+        var moved = record with { PreferredOwner = preferred, Order = order, Fallback = fallback, LeavesAt = leavesAt, Returns = 0 };
+        group.Move(number, moved, reason);
     }
 
-    /// <summary>Ends the waits that are over, and passes on the partitions whose owner cannot start them because a run is stuck.</summary>
+    /// <summary>Ends the waits that are over, and passes on the partitions whose owner cannot start them because work is stuck.</summary>
     public static void ReviewPartitions(this GroupEditor group)
     {
         foreach (var (_, number) in group.State.Reviews.TakeWhile(review => review.Time <= group.Now))
@@ -77,36 +78,36 @@ internal static class PartitionFailover
         }
     }
 
-    /// <summary>Releases a partition, and counts the deaths of its owners. Work that kills them may well report progress first.</summary>
+    /// <summary>Releases a partition, and counts the crashes of its owners. Work that kills them may well report progress first.</summary>
     /// <remarks>A job counts for itself, because it knows whether it was running.</remarks>
     public static void EndOwnership(this GroupEditor group, int number, Departure departure)
     {
-        var hasDied = departure == Departure.Crash;
-        JobTable.LoseOwner(group.Table, group.Name, hasDied);
+        var hasCrashed = departure == Departure.Crash;
+        JobTable.LoseOwner(group.Table, group.Name, hasCrashed);
         var record = group.State.Records[number];
         var runTime = group.Now - record.RunsFrom;
         var hasStarted = !record.Assignment!.IsOffer && runTime >= TimeSpan.Zero && !group.IsJob;
 
         // A process that exits on purpose has the backoff of its supervisor.
-        if (hasStarted && hasDied && group.State.Members[record.Owner!.Value].StartsOnce)
+        if (hasStarted && hasCrashed && group.State.Members[record.Owner!.Value].StartsOnce)
             group.RecordInterruption(number, CrashLoop.Error);
-        else if (hasStarted && hasDied)
-            group.RecordDeath(number, record, runTime);
-        else if (hasStarted && departure == Departure.Planned && !record.Deaths.IsEmpty && runTime >= record.DiedAfter)
-            group.SetRecord(number, record with { Deaths = [], DiedAfter = default });
+        else if (hasStarted && hasCrashed)
+            group.RecordCrash(number, record, runTime);
+        else if (hasStarted && departure == Departure.Planned && !record.Crashes.IsEmpty && runTime >= record.CrashedAfter)
+            group.SetRecord(number, record with { Crashes = [], CrashedAfter = default });
         group.Release(number);
     }
 
-    /// <summary>Takes back the deaths of a process that reports again. It was only cut off or paused.</summary>
-    public static void TakeBackDeaths(this GroupEditor group, Guid holder)
+    /// <summary>Takes back the crashes of a process that reports again. It was only cut off or paused.</summary>
+    public static void TakeBackCrashes(this GroupEditor group, Guid holder)
     {
-        JobTable.TakeBackDeaths(group.Table, group.Name, holder);
-        var deaths = group.State.Deaths;
-        for (var index = ~deaths.IndexOf(new(holder, Number: -1)); index < deaths.Count && deaths[index].Holder == holder; index++)
+        JobTable.TakeBackCrashes(group.Table, group.Name, holder);
+        var crashes = group.State.Crashes;
+        for (var index = ~crashes.IndexOf(new(holder, Number: -1)); index < crashes.Count && crashes[index].Holder == holder; index++)
         {
-            var number = deaths[index].Number;
+            var number = crashes[index].Number;
             var record = group.State.Records[number];
-            group.SetRecord(number, record with { Deaths = record.Deaths.Remove(holder) });
+            group.SetRecord(number, record with { Crashes = record.Crashes.Remove(holder) });
             group.EndHold(number);
         }
     }
@@ -119,28 +120,28 @@ internal static class PartitionFailover
         group.SetFailure(number, count, error, backoff: TimeSpan.Zero);
     }
 
-    private static void RecordDeath(this GroupEditor group, int number, PartitionRecord record, TimeSpan runTime)
+    private static void RecordCrash(this GroupEditor group, int number, PartitionRecord record, TimeSpan runTime)
     {
         var holder = group.State.Members[record.Owner!.Value].Holder;
-        var deaths = CrashLoop.AddDeath(record.Deaths, holder, runTime);
-        var backoff = CrashLoop.GetBackoff(deaths.Count, runTime);
+        var crashes = CrashLoop.AddCrash(record.Crashes, holder, runTime);
+        var backoff = CrashLoop.GetBackoff(crashes.Count, runTime);
         group.SetRecord(number, record with
         {
-            Deaths = deaths,
-            DiedAfter = Durations.Min(runTime - group.Table.State.Processes[holder].Lifetime, CrashLoop.MaxSpacing),
+            Crashes = crashes,
+            CrashedAfter = Durations.Min(runTime - group.Table.State.Processes[holder].Lifetime, CrashLoop.MaxSpacing),
             HeldUntil = backoff > TimeSpan.Zero ? group.Now + backoff : null,
         });
     }
 
     private static void EndHold(this GroupEditor group, int number) =>
-        group.Move(number, group.State.Records[number] with { HeldUntil = null }, Revocation.Balance);
+        group.Move(number, group.State.Records[number] with { HeldUntil = null }, Revocation.Rebalance);
 
     private static void EndStay(this GroupEditor group, int number)
     {
         var record = group.State.Records[number];
         group.SetRecord(number, record with { LeavesAt = null });
         if (record.IsAtTarget && group.State.Stuck.Contains(number)) group.PassOn(number);
-        else if (group.ReturnsWork) group.ReturnHome(number, Revocation.Return);
+        else if (group.FailsBack) group.FailBack(number, Revocation.Failback);
     }
 
     private static void RecordProgress(this GroupEditor group, int number, PartitionRecord record)
@@ -153,7 +154,7 @@ internal static class PartitionFailover
             Failure = null,
             HasOneTry = false,
             Returns = record.Fallback is null ? 0 : record.Returns,
-            LeavesAt = record.Fallback is not null && group.ReturnsWork ? record.LeavesAt ?? group.Now + stay : null,
+            LeavesAt = record.Fallback is not null && group.FailsBack ? record.LeavesAt ?? group.Now + stay : null,
         });
         if (record.Assignment!.History is not null) group.UpdateAssignment(number, assignment => assignment with { History = null });
     }
@@ -173,25 +174,25 @@ internal static class PartitionFailover
         group.SetRecord(number, record with { Failure = new(count, since, date, Last: group.Now, RetryAt: group.Now + backoff, error) });
     }
 
-    /// <summary>Goes once through all members besides the home. The partitions of one home begin at different members.</summary>
-    /// <returns>Null when it is the turn of the home again.</returns>
+    /// <summary>Goes once through all members besides the preferred owner, whose partitions begin at different members.</summary>
+    /// <returns>Null when it is the turn of the preferred owner again.</returns>
     private static Guid? FindNextFallback(GroupState group, int number, PartitionRecord record)
     {
-        var home = IndexOf(record.Home!.Value);
+        var preferred = IndexOf(record.PreferredOwner!.Value);
         var readyCount = ~group.Receivers.IndexOf(new(MemberStanding.Draining, Count: -1, Guid.Empty));
-        var otherCount = home < readyCount ? readyCount - 1 : readyCount;
+        var otherCount = preferred < readyCount ? readyCount - 1 : readyCount;
         if (otherCount == 0) return null;
 
-        // Positions among the others, which leave the home out.
-        var first = (home + group.Members[record.Home.Value].Share.IndexOf(new(record.Order, number))) % otherCount;
+        // Positions among the others, which leave the preferred owner out.
+        var first = (preferred + group.Members[record.PreferredOwner.Value].Share.IndexOf(new(record.Order, number))) % otherCount;
         if (record.Fallback is not { } fallback) return GetOther(first);
 
         var index = IndexOf(fallback);
-        var next = (index < home ? index + 1 : index) % otherCount;
+        var next = (index < preferred ? index + 1 : index) % otherCount;
         return next == first ? null : GetOther(next);
 
         int IndexOf(Guid id) => group.Receivers.IndexOf(new(group.Members[id].Standing, group.Members[id].Share.Count, id));
 
-        Guid GetOther(int position) => group.Receivers[position < home ? position : position + 1].Id;
+        Guid GetOther(int position) => group.Receivers[position < preferred ? position : position + 1].Id;
     }
 }

@@ -4,13 +4,13 @@ using System.Text.Json.Serialization;
 namespace RxRaft.Coordination;
 
 /// <summary>One partition. It moves in two steps, as in Kafka's KIP-848: the owner releases it, and only then the target gets it.</summary>
-/// <param name="Home">The member that the <see cref="GroupBalancer"/> has chosen; null if no member can own it.</param>
+/// <param name="PreferredOwner">The member that the <see cref="GroupBalancer"/> has chosen; null if no member can own it.</param>
 /// <param name="Order">See <see cref="PartitionPlace.Order"/>.</param>
 /// <param name="Owner">The member that has the assignment; null without one.</param>
 /// <param name="Failure">Null unless its work has failed since its latest progress, at any owner.</param>
-/// <param name="Deaths">The processes that have died in a row after starting its work, oldest first. See <see cref="CrashLoop"/>.</param>
+/// <param name="Crashes">The processes that crashed in a row after starting its work, oldest first. See <see cref="CrashLoop"/>.</param>
 internal sealed record PartitionRecord(
-    Guid? Home, long Order, Guid? Owner, Assignment? Assignment, PartitionFailure? Failure, ImmutableList<Guid> Deaths)
+    Guid? PreferredOwner, long Order, Guid? Owner, Assignment? Assignment, PartitionFailure? Failure, ImmutableList<Guid> Crashes)
 {
     public static readonly PartitionRecord Unused = new(null, 0, null, null, null, []);
 
@@ -20,7 +20,7 @@ internal sealed record PartitionRecord(
     /// <summary>When its work starts or has started at its latest owner, after any backoff.</summary>
     public TimeSpan RunsFrom { get; init; }
 
-    /// <summary>The member to which its failures have passed it; null while it belongs at its home.</summary>
+    /// <summary>The member to which its failures have passed it; null while it belongs at its preferred owner.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Guid? Fallback { get; init; }
 
@@ -28,25 +28,25 @@ internal sealed record PartitionRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public TimeSpan? LeavesAt { get; init; }
 
-    /// <summary>How often it has returned to its home since its latest progress there.</summary>
+    /// <summary>How often it has failed back since its latest progress at the preferred owner.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Returns { get; init; }
 
-    /// <summary>Whether it was passed on or has returned home, and has made no progress since. One failure then passes it on.</summary>
+    /// <summary>Whether it was passed on or has failed back, and has made no progress since. One failure then passes it on.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasOneTry { get; init; }
 
-    /// <summary>How long its work ran before the latest death. An owner that hands it over sooner does not prove it harmless.</summary>
+    /// <summary>How long its work ran before the latest crash. An owner that hands it over sooner does not prove it harmless.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public TimeSpan DiedAfter { get; init; }
+    public TimeSpan CrashedAfter { get; init; }
 
-    /// <summary>Until then it gets no owner, because of its deaths; otherwise null.</summary>
+    /// <summary>Until then it gets no owner, because of its crashes; otherwise null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public TimeSpan? HeldUntil { get; init; }
 
     /// <summary>The member that should own it; null if none can.</summary>
     [JsonIgnore]
-    public Guid? Target => Fallback ?? Home;
+    public Guid? Target => Fallback ?? PreferredOwner;
 
     /// <summary>Whether it has an owner that may keep it.</summary>
     [JsonIgnore]
@@ -77,13 +77,13 @@ internal sealed record PartitionFailure(int Count, TimeSpan Since, DateTimeOffse
 internal sealed record Assignment(int Number, long Token, long FirstToken, WorkHistory? History = null, Revocation? Revocation = null)
 {
     /// <summary>Whether the owner must report before it may start the work.</summary>
-    /// <remarks>After a death, the next owner may be dead already. A report after the start would miss work that kills at once.</remarks>
+    /// <remarks>After a crash, the next owner may be dead already. A report after the start would miss work that kills at once.</remarks>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOffer { get; init; }
 }
 
 /// <summary>Why the owner of a partition must release it. The names are stored.</summary>
-internal enum Revocation { Balance = 0, Failure = 1, NewNumber = 2, Drain = 3, NoWork = 4, Operator = 5, Unhealthy = 6, Return = 7 }
+internal enum Revocation { Rebalance = 0, Failure = 1, NewNumber = 2, Drain = 3, NoWork = 4, Operator = 5, Unhealthy = 6, Failback = 7 }
 
 internal readonly record struct PartitionReview(TimeSpan Time, int Number) : IComparable<PartitionReview>
 {
@@ -92,7 +92,7 @@ internal readonly record struct PartitionReview(TimeSpan Time, int Number) : ICo
 
 /// <param name="Holder">Identifies the process.</param>
 /// <param name="Number">That of the partition.</param>
-internal readonly record struct OwnerDeath(Guid Holder, int Number) : IComparable<OwnerDeath>
+internal readonly record struct OwnerCrash(Guid Holder, int Number) : IComparable<OwnerCrash>
 {
-    public int CompareTo(OwnerDeath other) => (Holder, Number).CompareTo((other.Holder, other.Number));
+    public int CompareTo(OwnerCrash other) => (Holder, Number).CompareTo((other.Holder, other.Number));
 }

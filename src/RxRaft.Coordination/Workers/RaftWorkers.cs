@@ -28,8 +28,9 @@ public sealed class RaftWorkers : IDisposable
     /// <summary>Adds a member to a group. It returns at once, and joins in the background as soon as the cluster answers.</summary>
     /// <param name="group">1 to 256 bytes in UTF-8. Names are compared ordinally.</param>
     /// <param name="partitions">
-    /// From 0 to 4,096. With 0, this member only appears in the list. If members differ, as in a rolling deployment, the group uses the
-    /// number that most of those with work have, and the others wait. All work under the old number ends before any starts under the new.
+    /// From 0 to 4,096. With 0, this member only appears in the list of members. If members pass different numbers, as in a rolling
+    /// deployment, the group uses the number that most members with work have passed, and the other members wait. All work under the old
+    /// number ends before any work starts under the new number.
     /// </param>
     /// <param name="value">What others see of this member, such as its address. At most 256 bytes in UTF-8.</param>
     /// <param name="configure">Sets a progress timeout or a health check for all work of this member. Called at once.</param>
@@ -59,8 +60,8 @@ public sealed class RaftWorkers : IDisposable
 
     /// <summary>Observes the live members of a group, in the order of their ids, without joining it.</summary>
     /// <returns>
-    /// The current list and later ones, with the rules of <see cref="IRaftClient{TState}.Observe"/>. A member that has
-    /// crashed stays until its lease expires. During an outage nothing arrives, so do not decide by this list where work may run.
+    /// A live query of the list, with the rules of <see cref="IRaftClient{TState}.Observe"/>. A member that has crashed stays in the list
+    /// until its lease expires. Nothing arrives during an outage, so do not use this list to decide where work may run.
     /// </returns>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     public IObservable<IReadOnlyList<GroupMember>> ObserveMembers(string group) =>
@@ -75,11 +76,11 @@ public sealed class RaftWorkers : IDisposable
         select new OwnedPartition { Number = assignment.Number, FencingToken = assignment.Token, Owner = share.Member });
 
     /// <summary>Observes how the occurrences of a job end. This process need not have the job.</summary>
-    /// <param name="job">As it was passed to <c>AddJob</c>. For a job that does not exist yet, nothing arrives.</param>
+    /// <param name="job">The name that was passed to <c>AddJob</c>. Nothing arrives while the job does not exist.</param>
     /// <returns>
-    /// The records that the cluster has, oldest first, and then each new one, once. They arrive on a thread of RxRaft. The cluster keeps
-    /// the latest 30, so an observer that is cut off for more records misses the earlier ones. After a restore, an occurrence can have a
-    /// second record.
+    /// The records that the cluster has, oldest first, and then each new record, once. They arrive on a thread of RxRaft. The cluster keeps
+    /// the latest 30 records. If more are added while an observer is disconnected, the observer misses the earlier ones. After a restore,
+    /// an occurrence can have a second record.
     /// </returns>
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     public IObservable<JobRecord> ObserveJobHistory(string job)

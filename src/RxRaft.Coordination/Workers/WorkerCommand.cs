@@ -72,7 +72,7 @@ internal sealed record PartitionReport(string Group, int Number, long Token)
     /// <summary>Whether it is revoked, and its work has ended.</summary>
     public bool IsReleased { get; init; }
 
-    /// <summary>Whether a run ignores its cancellation.</summary>
+    /// <summary>Whether an execution ignores its cancellation.</summary>
     public bool IsStuck { get; init; }
 
     /// <summary>Whether the work has made progress since it was granted, and since its latest failure.</summary>

@@ -71,7 +71,7 @@ internal sealed class WorkerEditor(WorkerTable start, ApplyContext context)
     {
         foreach (var group in groups.Values.ToList())
         {
-            group.Balance();
+            group.Rebalance();
             group.ReviewPartitions();
             group.Reconcile();
             MoveReview(new(group.Name, Guid.Empty), GetNextReview(State.Groups[group.Name]), GetNextReview(group.State));

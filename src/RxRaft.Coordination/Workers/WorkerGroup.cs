@@ -8,8 +8,8 @@ namespace RxRaft.Coordination;
 
 /// <summary>The membership of this process in a group of workers, until it is disposed or the host stops. Thread-safe.</summary>
 /// <remarks>
-/// The member gets partitions only while it has work for them. After an outage it joins again by itself. If the cluster refuses it, as
-/// for a full group, it logs an error, degrades the health check <c>raft-workers</c>, and keeps trying.
+/// The member gets partitions only while it has work for them. After an outage it rejoins automatically. If the cluster refuses the member,
+/// as when the group is full, the member logs an error, degrades the health check <c>raft-workers</c>, and keeps trying.
 /// </remarks>
 public sealed class WorkerGroup : IAsyncDisposable, IDisposable
 {
@@ -27,7 +27,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <summary>The name of the group.</summary>
     public string Name { get; }
 
-    /// <summary>The number of partitions that this member has asked for. It owns some only while the group has that number.</summary>
+    /// <summary>The number of partitions that this member has asked for. It gets work only while the group uses that number.</summary>
     public int Partitions { get; }
 
     /// <summary>This member, as the others see it.</summary>
@@ -49,15 +49,16 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <summary>Runs work on each partition while this member owns it. A partition moves only when its work has returned.</summary>
     /// <param name="work">
     /// Starts on a thread of RxRaft, for all partitions concurrently. Its token is cancelled when the partition has to move, and when the
-    /// lease is lost. In that case the cluster cannot wait: the work has 5 % of the lifetime to return, and after that or after a pause of
-    /// the process, only the fencing token protects. Work that returns by itself keeps its partition, and is not started again for it,
-    /// unless it has a progress timeout. That timeout or an unhealthy health check cancels the token too.
+    /// lease is lost. After a lost lease the cluster cannot wait, so the work has 5 % of the lease's lifetime to return. After that time,
+    /// or after a process pause, only the fencing token protects your data. Work that returns by itself keeps its partition, and is not
+    /// started again for it, unless it has a progress timeout. That timeout or an unhealthy health check cancels the token too.
     /// </param>
-    /// <param name="cancellationToken">Cancels all runs, and prevents further ones.</param>
+    /// <param name="cancellationToken">Cancels the work on all partitions, and prevents it from starting again.</param>
     /// <returns>
-    /// Completes when the token is cancelled or the member leaves, and all runs have returned. Fails if the node of this process halts.
-    /// A run that throws is logged, and starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. From its third failure in a row, each
-    /// failure passes its partition to the next member, until it makes progress. The other partitions continue.
+    /// Completes when the token is cancelled or the member leaves, and all work has returned. Fails if the node of this process halts. If
+    /// the work throws, the exception is logged, and the work starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. From the third
+    /// failure in a row, each failure passes the partition to the next member, until the work makes progress. The other partitions
+    /// continue.
     /// </returns>
     /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
     public Task RunWhileOwnerAsync(Func<PartitionContext, CancellationToken, Task> work, CancellationToken cancellationToken = default)
@@ -110,7 +111,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     }
 
     /// <summary>Leaves the group: cancels all work, and hands over each partition as soon as its work has returned.</summary>
-    /// <returns>Never fails. Waits for the work, so the work must not await it; and then at most 3 s for the cluster.</returns>
+    /// <returns>Never fails. Waits for the work, and then at most 3 s for the cluster. So the work must not await this task.</returns>
     /// <remarks>While the process has lost its lease, it does not wait for the cluster.</remarks>
     public ValueTask DisposeAsync()
     {

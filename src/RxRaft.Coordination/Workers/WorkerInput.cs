@@ -64,13 +64,13 @@ internal abstract record WorkerEffect
 
     public sealed record Report(LeaseId Lease, long Sequence, Arr<MemberReport> Members, Arr<PartitionReport> Partitions) : WorkerEffect;
 
-    /// <param name="Supervisor">The state that starts the run.</param>
+    /// <param name="Supervisor">The state that starts the execution.</param>
     public sealed record Start(RunKey Run, Supervisor Supervisor) : WorkerEffect;
 
     /// <param name="Reason">For the log.</param>
     public sealed record Cancel(RunKey Run, string Reason) : WorkerEffect;
 
-    /// <summary>Reports that all runs of a work have ended, and that no other will start.</summary>
+    /// <summary>Reports that all executions of a work have ended, and that no other will start.</summary>
     public sealed record EndWork(int Work) : WorkerEffect;
 
     /// <summary>Reports after a delay that a member has left. Of two such effects, the earlier one counts.</summary>

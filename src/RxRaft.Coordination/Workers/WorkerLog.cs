@@ -38,7 +38,7 @@ internal static partial class WorkerLog
     public static partial void JobStarted(
         this ILogger logger, string job, int attempt, DateTimeOffset occurrence, long token, string failure);
 
-    [LoggerMessage(93, LogLevel.Information, "The job '{Job}' has the schedule '{Cron}' in {TimeZone}. Its next runs are: {Occurrences}")]
+    [LoggerMessage(93, LogLevel.Information, "The job '{Job}' has the schedule '{Cron}' in {TimeZone}. It is next due at: {Occurrences}")]
     public static partial void JobScheduled(this ILogger logger, string job, string cron, string timeZone, string occurrences);
 
     [LoggerMessage(94, LogLevel.Information, "The shutdown waits up to {GracePeriod} for the running attempt of the job '{Job}'")]

@@ -56,7 +56,7 @@ internal static class WorkerMonitor
     private static string DescribeCause(WorkerTable table, GroupState group, PartitionState state, PartitionRecord first)
     {
         if (first is { HeldUntil: not null } or { Assignment.IsOffer: true })
-            return $"the work waits after {CrashLoop.Error}: find out why its owners keep dying";
+            return $"the work is in a crash-loop backoff after {CrashLoop.Error}: find out why its owners keep crashing";
         if (state == PartitionState.Unowned)
             return group.Members.Values.Select(member => member.FailedCheck).FirstOrDefault(name => name is not null) is { } check
                 ? $"no owner, and the health check '{check}' is unhealthy: see the workers' logs"
@@ -71,7 +71,7 @@ internal static class WorkerMonitor
         return $"the work ignores its cancellation: restart {process}";
     }
 
-    /// <param name="IdleSamples">In how many samples in a row the group has had partitions without a run that works.</param>
+    /// <param name="IdleSamples">In how many samples in a row the group has had partitions without a working execution.</param>
     private sealed record GroupSurvey(string Name, bool HasFailingWork, int IdleSamples);
 
     /// <param name="Groups">Only those with a problem.</param>

@@ -113,8 +113,9 @@ internal static class WorkerQueries
         let member = own.Members[record.Owner!.Value]
         let number = record.Assignment!.Number
         let since = record.KeepsFailing ? TextFormat.Invariant($" since {record.Failure!.SinceDate:u}: {record.Failure.Error}") : ""
-        let home = record is { LeavesAt: not null, Home: { } id } ? table.Leases.Entries[table.GetLease(own.Members[id])].Process : null
-        let state = GetName(own.GetState(number)) + since + (home is null ? "" : $", away from {home}")
+        let preferred = record is { LeavesAt: not null, PreferredOwner: { } id }
+            ? table.Leases.Entries[table.GetLease(own.Members[id])].Process : null
+        let state = GetName(own.GetState(number)) + since + (preferred is null ? "" : $", away from {preferred}")
         let holder = table.Leases.Describe(table.GetLease(member), record.Since, now)
         select (string[])[name, $"{number}", member.Value, state, $"{record.Assignment!.Token}", .. holder];
 }

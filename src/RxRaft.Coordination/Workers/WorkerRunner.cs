@@ -10,7 +10,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Coordination;
 
 /// <summary>Work that runs on each partition of a member.</summary>
-/// <param name="Run">Gets the context of the run, and a token that stops it.</param>
+/// <param name="Run">Gets the context of the execution, and a token that stops it.</param>
 /// <param name="OnEnded">Called once, after the last run: with the reason if the member's node has halted, otherwise with null.</param>
 /// <param name="ReportsProgress">See <see cref="Supervisor.ReportsProgress"/>.</param>
 internal sealed record PartitionWork(Func<PartitionContext, CancellationToken, Task> Run, Action<Exception?> OnEnded, bool ReportsProgress);
@@ -21,7 +21,7 @@ internal sealed class WorkerRunner
 {
     private readonly ConcurrentDictionary<Guid, AsyncSubject<Unit>> departures = [];
     private readonly ConcurrentDictionary<int, PartitionWork> works = [];
-    private readonly ConcurrentDictionary<RunKey, WorkRun> runs = [];
+    private readonly ConcurrentDictionary<RunKey, WorkExecution> runs = [];
     private readonly ReducerRunner<WorkerSchedule, WorkerInput, WorkerEffect> runner;
     private readonly WorkerServices services;
     private readonly IObservable<int> epochs;
@@ -147,8 +147,8 @@ internal sealed class WorkerRunner
     {
         var (member, work) = (State.Members[key.Member], works[key.Work]);
         var name = member.Partitions == 1 ? $"'{member.Key.Group}'" : $"partition {key.Partition} in the group '{member.Key.Group}'";
-        var log = services.CreateRunLog(member.Key.Group, name, "the cluster has assigned it here");
-        var runLease = new RunLease(() => !held.Lost.IsCancellationRequested, held.LostSource.Token);
+        var log = services.CreateExecutionLog(member.Key.Group, name, "the cluster has assigned it here");
+        var runLease = new ExecutionLease(() => !held.Lost.IsCancellationRequested, held.LostSource.Token);
         var run = runs[key] = new(supervisor, (context, stop) => work.Run(new(key.Partition, context), stop), runLease, log);
 
         // The work may block for ever, so it must not take the threads that its cancellation needs.

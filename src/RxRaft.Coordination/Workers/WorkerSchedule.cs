@@ -5,7 +5,7 @@ using Next = RxRaft.Decision<RxRaft.Coordination.WorkerSchedule, RxRaft.Coordina
 
 namespace RxRaft.Coordination;
 
-/// <summary>Decides for all members in one process when it holds a lease, and what it reports. A supervisor decides each run.</summary>
+/// <summary>Decides for all members in one process when it holds a lease, and what it reports. Supervisors decide the executions.</summary>
 /// <remarks>
 /// The process opens a lease, observes its assignments, and only then announces its members: one that cannot see partitions must not get
 /// any. One report is under way at a time, and carries all that has changed meanwhile.
@@ -182,7 +182,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
         return member.HasLeft ? removed.Then(one => one.EndMember(id)) : removed;
     }
 
-    /// <remarks>The next lease does not wait for the runs of this one: one that hangs would keep all other partitions idle.</remarks>
+    /// <remarks>The next lease does not wait for the executions of this one: one that hangs would keep all others idle.</remarks>
     private Next DropLease(MonotonicTime now)
     {
         var outside = this with { Phase = LeasePhase.Outside, Epoch = Epoch + 1, Sent = null, RetryAt = MonotonicTime.Never };
@@ -239,7 +239,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
         var adjusted = (needsReport ? this with { Unsent = Unsent.Add(member.Key.Id, number) } : this)
             .ForEach(member.Works.Keys, (one, work) => one.Adjust(new(member.Key.Id, work, number), now));
 
-        // Work in its backoff has no run whose end would be logged.
+        // Work in its backoff has no execution whose end would be logged.
         return member.Assignments.GetValueOrDefault(number) is { Revocation: Revocation.Failure }
             ? adjusted.With(new WorkerEffect.Log(
                 WorkerNotice.ShareWithheld, member.Key.Group, $"partition {number} moves to the next process, after failing here"))

@@ -28,7 +28,7 @@ internal sealed record WorkerServices(
 
     public JobTelemetry Jobs { get; init; } = new();
 
-    /// <summary>The number of runs that have failed in this process, for each group that has any.</summary>
+    /// <summary>The number of executions that have failed in this process, for each group that has any.</summary>
     public ConcurrentDictionary<string, long> Failures { get; } = new(StringComparer.Ordinal);
 
     /// <inheritdoc cref="RequestRetries.RetryRequests"/>
@@ -52,9 +52,9 @@ internal sealed record WorkerServices(
     }
 
     /// <param name="reason">Why the work starts in this process.</param>
-    public RunLog CreateRunLog(string group, string work, string reason)
+    public ExecutionLog CreateExecutionLog(string group, string work, string reason)
     {
-        var log = Logger.CreateRunLog(work, reason, Threads.Run);
+        var log = Logger.CreateExecutionLog(work, reason, Threads.Run);
         return log with
         {
             Failed = (failure, isStopping) =>

@@ -125,7 +125,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits) : LeaseStateMachin
         {
             if (table.State.Processes.GetValueOrDefault(lease.Holder) is not { } process || process.Lease != lease) continue;
 
-            // The death of a voter may have caused the outage, but that of a client cannot.
+            // The crash of a voter may have caused the outage, but that of a client cannot.
             var followsOutage = process.Node == 0 && before.Entries[lease].FollowsOutage(table.Context.Term);
             foreach (var (group, id) in process.Members) table.Edit(group).Remove(id, followsOutage ? Departure.Outage : Departure.Crash);
             table.State = table.State with { Processes = table.State.Processes.Remove(lease.Holder) };
@@ -182,7 +182,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits) : LeaseStateMachin
         var member = table.FindGroup(name)?.Members.GetValueOrDefault(id);
         if (id == Guid.Empty || (member is not null && member.Holder != lease.Holder)) return "The id of the member is in use";
 
-        if (member is null && table.FindGroup(name) is not null) table.Edit(name).TakeBackDeaths(lease.Holder);
+        if (member is null && table.FindGroup(name) is not null) table.Edit(name).TakeBackCrashes(lease.Holder);
         if (report.HasLeft)
         {
             if (member is not null) table.Edit(name).Remove(id, Departure.Planned);

@@ -50,7 +50,7 @@ internal sealed record ProcessState(LeaseId Lease, long Sequence, ulong Node, Ti
 {
     public ImmutableSortedSet<MemberKey> Members { get; init; } = [];
 
-    /// <summary>The number of partitions whose home it is, in all groups.</summary>
+    /// <summary>The number of partitions whose preferred owner it is, in all groups.</summary>
     public int Load { get; init; }
 
     /// <summary>Each change of its <see cref="ProcessView"/> issues a new one, which its renewals must show.</summary>

@@ -14,8 +14,8 @@ public readonly record struct MonotonicTime(TimeSpan SinceStart) : IComparable<M
     /// <inheritdoc/>
     public int CompareTo(MonotonicTime other) => SinceStart.CompareTo(other.SinceStart);
 
-    /// <summary>Returns a text like <c>152.3 ms</c>.</summary>
-    public override string ToString() => TextFormat.Milliseconds(SinceStart);
+    /// <summary>Returns a text like <c>152.3 ms</c>, or <c>never</c> for <see cref="Never"/>.</summary>
+    public override string ToString() => this == Never ? "never" : TextFormat.Milliseconds(SinceStart);
 
     /// <summary>Returns the earlier of two times.</summary>
     public static MonotonicTime Min(MonotonicTime left, MonotonicTime right) => left < right ? left : right;

@@ -185,7 +185,7 @@ public sealed record AlarmKind(string Name)
     /// <summary>Leader work has failed at least three times without progress, over 30 s or more.</summary>
     /// <remarks>
     /// Remove the cause that the log names. If only this node has that cause, run <c>rxraft transfer</c>. The alarm ends when the work
-    /// reports progress, or, if it never does, when a run has lasted 3 minutes.
+    /// reports progress, or, if it never does, when an execution has lasted 3 minutes.
     /// </remarks>
     public static readonly AlarmKind LeaderWorkFailing = new(nameof(LeaderWorkFailing));
 

@@ -43,7 +43,7 @@ public enum VoterProblem
     Damaged = 6,
 
     /// <summary>It cannot reach another voter that is available, so the two cannot elect each other.</summary>
-    CutOff = 7,
+    Partitioned = 7,
 
     /// <summary>It sends Raft's messages, but has not reported its status in time. Only the node that has asked finds this.</summary>
     Slow = 8,

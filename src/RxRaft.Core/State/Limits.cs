@@ -96,8 +96,8 @@ public sealed record Limits
     internal int MaxPromotionLag { get; init; } = 128;
 
     /// <summary>
-    /// The maximum number of applied commands that a node keeps in memory for its feed, with their results. A subscriber that is further
-    /// behind gets a reset. Default: 250,000.
+    /// The maximum number of applied commands that a node keeps in memory for its change feed, with their results. A subscriber that is
+    /// further behind gets a reset. Default: 250,000.
     /// </summary>
     public int MaxFeedCommands { get; init; } = 250_000;
 
@@ -108,7 +108,7 @@ public sealed record Limits
     public int? MaxFeedBytes { get; init; }
 
     /// <summary>
-    /// The maximum number of subscribers of a node's feed: local ones, browsers, and those of remote clients together. When it is
+    /// The maximum number of subscribers of a node's change feed: local ones, browsers and remote clients together. When it is
     /// reached, each client name and the node's own process may still have a tenth of it. Further ones are rejected with
     /// <see cref="RejectionCause.TooManySubscribers"/>. Each 16 KiB of a remote request count as one more subscriber. Default: 10,000.
     /// </summary>

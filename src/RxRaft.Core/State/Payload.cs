@@ -112,14 +112,14 @@ public abstract record Payload
     /// <param name="Session">An ordered session without commands. A claim never succeeds against a session with a higher id.</param>
     /// <remarks>
     /// Like the transactional id of Kafka, with the session id as the epoch. The session is opened before, by an entry of its own. So a
-    /// delayed copy of either entry cannot take the stream from a later run.
+    /// delayed copy of either entry cannot take the stream from a later caller.
     /// </remarks>
     public sealed record ClaimStream(string Name, SessionId Session) : Payload
     {
         /// <summary>The <see cref="Limits.MaxNamedStreams"/> of the proposing node, so that all state machines use the same.</summary>
         public int MaxStreams { get; init; } = Limits.Default.MaxNamedStreams;
 
-        /// <summary>The session that must still have the stream, if a run replaces it; otherwise <see cref="SessionId.None"/>.</summary>
+        /// <summary>The session that must still have the stream, if it is replaced; otherwise <see cref="SessionId.None"/>.</summary>
         public SessionId Previous { get; init; }
 
         /// <summary>Whether the stream is removed with its count, together with both sessions.</summary>

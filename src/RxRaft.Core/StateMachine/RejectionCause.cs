@@ -75,7 +75,7 @@ public enum RejectionCause
     /// </summary>
     ClientTooOld = 20,
 
-    /// <summary>A feed cannot continue without a reset, and its subscriber allows none.</summary>
+    /// <summary>A change feed cannot continue without a reset, and its subscriber allows none.</summary>
     ResetRequired = 21,
 
     /// <summary>
@@ -95,7 +95,7 @@ public enum RejectionCause
     /// </summary>
     TooManySubscribers = 40,
 
-    /// <summary>Another caller has opened or forgotten the named stream. This run applies no further command.</summary>
+    /// <summary>Another caller has opened or forgotten the named stream. No further command of this caller is applied.</summary>
     StreamFenced = 50,
 
     /// <summary>All of <see cref="Limits.MaxNamedStreams"/> are in use. Forget the streams that will never run again.</summary>

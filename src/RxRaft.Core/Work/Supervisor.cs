@@ -4,16 +4,16 @@ namespace RxRaft;
 
 /// <summary>Decides when one piece of work under a lease starts, stops and starts again, such as leader work.</summary>
 /// <remarks>
-/// At most one run exists at a time. A run that fails is restarted, as a transient child of an Erlang supervisor is. Failures count as
-/// one streak until the work makes progress. The supervisor never gives up: its owner may move the work, or raise an alarm.
+/// At most one execution exists at a time. If it fails, it is restarted, as a transient child of an Erlang supervisor is. Failures count
+/// as one streak until the work makes progress. The supervisor never gives up: its owner may move the work, or raise an alarm.
 /// </remarks>
-/// <param name="ReportsProgress">Whether the work is known to report its progress. The length of a run then means nothing.</param>
+/// <param name="ReportsProgress">Whether the work is known to report its progress. The length of an execution then means nothing.</param>
 internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Supervisor, SupervisorInput, SupervisorEffect>
 {
-    /// <summary>A run is stuck when it has ignored its cancellation for this time.</summary>
+    /// <summary>An execution is stuck when it has ignored its cancellation for this time.</summary>
     public static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(10);
 
-    /// <summary>A run of work that reports nothing counts as progress after this time.</summary>
+    /// <summary>An execution of work that reports nothing counts as progress after this time.</summary>
     /// <remarks>It is above the usual timeouts: 100 s for <c>HttpClient</c>, and 130 s for a TCP connect on Linux.</remarks>
     public static readonly TimeSpan LongRun = TimeSpan.FromMinutes(3);
 
@@ -36,7 +36,7 @@ internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Super
 
     public int FailureCount => Failures.Case is FailureStreak streak ? streak.Count : 0;
 
-    /// <summary>The token of the run that has not returned yet, whether it is cancelled or not.</summary>
+    /// <summary>The token of the execution that has not returned yet, whether it is cancelled or not.</summary>
     public Option<long> ActiveToken => (Phase, Token.Case) switch
     {
         (WorkPhase.Running, long token) => token,
@@ -175,7 +175,7 @@ internal abstract record WorkPhase
     /// <summary>The last run has failed.</summary>
     public sealed record BackingOff : WorkPhase;
 
-    /// <summary>The run with this token is cancelled, and has not returned.</summary>
+    /// <summary>The execution with this token is cancelled, and has not returned.</summary>
     public sealed record Stopping(MonotonicTime Since, long Token, bool IsStuck = false) : WorkPhase;
 }
 
@@ -189,19 +189,19 @@ internal abstract record SupervisorInput
     /// <summary>The lease has ended, or the work is no longer wanted.</summary>
     public sealed record Withdrawn : SupervisorInput;
 
-    /// <summary>The run has reported progress for the first time. Later reports would change nothing.</summary>
+    /// <summary>The execution has reported progress for the first time. Later reports would change nothing.</summary>
     public sealed record Progressed : SupervisorInput;
 
-    /// <summary>The run has ended without an exception.</summary>
+    /// <summary>The execution has ended without an exception.</summary>
     public sealed record Returned : SupervisorInput;
 
-    /// <summary>The run has ended because it was cancelled, or because the lease was over.</summary>
+    /// <summary>The execution has ended because it was cancelled, or because the lease was over.</summary>
     public sealed record Interrupted : SupervisorInput;
 
-    /// <param name="Error">The type of the run's exception.</param>
+    /// <param name="Error">The type of the execution's exception.</param>
     public sealed record Failed(string Error) : SupervisorInput;
 
-    /// <summary>The run counts as failed although it has not ended: it has missed its deadline, or its health check fails.</summary>
+    /// <summary>The execution counts as failed although it has not ended: it has missed its deadline, or its health check fails.</summary>
     public sealed record Aborted(string Error) : SupervisorInput;
 
     public sealed record Tick : SupervisorInput;
@@ -209,7 +209,7 @@ internal abstract record SupervisorInput
 
 internal enum SupervisorEffect
 {
-    /// <summary>Starts a run with <see cref="Supervisor.Token"/>. Its end must come back as an input.</summary>
+    /// <summary>Starts an execution with <see cref="Supervisor.Token"/>. Its end must come back as an input.</summary>
     Start,
 
     /// <summary>Cancels the token of the latest run, which may have returned already.</summary>

@@ -5,7 +5,7 @@ using ResultKind = RxRaft.DistributedLock.Wire.Result.KindOneofCase;
 
 namespace RxRaft.DistributedLock;
 
-/// <summary>Converts commands and results to the messages of locks.proto. Polymorphic JSON took a seventh of the processor time.</summary>
+/// <summary>Converts commands and results to the messages of locks.proto. Polymorphic JSON took a seventh of the CPU time.</summary>
 internal sealed class LockSerializer
     : ISerializer<LockCommand.Acquire>, ISerializer<LockCommand.Release>, ISerializer<LockCommand.ForLeases>, ISerializer<LockResult>
 {

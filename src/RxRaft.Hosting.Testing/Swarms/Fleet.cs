@@ -45,7 +45,7 @@ internal abstract class Fleet
     public abstract void CheckFiles(SwarmProcess node);
 }
 
-/// <summary>How severe the faults are. That must suit the timeouts of the cluster, and the length of the run.</summary>
+/// <summary>How severe the faults are. That must suit the timeouts of the cluster, and the length of the simulation.</summary>
 /// <param name="MaxEffectsBeforeCrash">For <see cref="Faults.CrashWithinStep"/>.</param>
 /// <param name="WriteLatencies">For <see cref="Faults.SlowDisk"/>.</param>
 /// <param name="TimeoutFactors">For <see cref="Faults.TimeoutChange"/>.</param>

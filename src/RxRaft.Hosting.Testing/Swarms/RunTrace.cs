@@ -2,7 +2,7 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>What has happened in a run, and which rules it has broken.</summary>
+/// <summary>What has happened in a simulation, and which rules it has broken.</summary>
 internal sealed class RunTrace(Func<TimeSpan> getNow, Action<string>? log)
 {
     /// <summary>A long series of details is cut to this many: half from its start, and half from its end.</summary>

@@ -20,7 +20,7 @@ internal sealed class Site : Fleet, IDisposable
             CustomizeNode = node => swarm.Definition.CustomizeNode(StartTermsAtWallClock(node)),
             Storage = StorageFaults.None with { CanFillUp = true },
             MaxClockDrift = ProtocolOptions.Default.ClockDriftBound,
-            SkipIdleTime = false,       // the run decides when to skip: see Deadlines
+            SkipIdleTime = false,       // the simulation decides when to skip: see Deadlines
         };
         Cluster = new(options, production?.Cluster.Scheduler ?? new HistoricalScheduler(VirtualTime.FirstDay));
         Trace = new(() => Cluster.ProtocolTime, log);

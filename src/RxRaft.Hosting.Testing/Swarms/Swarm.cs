@@ -5,12 +5,15 @@ using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Testing;
 
-/// <summary>A test of a whole application under random faults, in virtual time. A seed chooses the faults, and repeats a run.</summary>
+/// <summary>
+/// A deterministic simulation of a whole application with fault injection, in virtual time. A seed chooses the faults, and the same seed
+/// repeats the same simulation.
+/// </summary>
 /// <remarks>
-/// A run has a few minutes of faults: at random times, and at waits of the work.
-/// Then a majority of the nodes and some clients are healed, while the others stay unhealthy. Later an operator
-/// applies the remedies of the alarms, and at last all faults end. Each seed leaves most kinds of faults out (Groce et al., <i>Swarm
-/// Testing</i>, 2012). All code of a run executes one piece at a time, so fakes need no locks. Several runs can execute in parallel.
+/// A simulation injects faults for a few minutes: at random times, and at awaits in the application's work. Then a majority of the nodes
+/// and some clients are healed, while the others stay unhealthy. Later an operator applies the remedies of the alarms, and finally all
+/// faults end. Each seed leaves most kinds of faults out (Groce et al., <i>Swarm Testing</i>, 2012). Only one piece of a simulation's code
+/// executes at a time, so fakes need no locks. Several simulations can run in parallel.
 /// </remarks>
 public sealed class Swarm
 {
@@ -25,53 +28,64 @@ public sealed class Swarm
         IsLong = IsLongSeed(seed);
     }
 
-    /// <summary>The seed of this run.</summary>
+    /// <summary>The seed of this simulation.</summary>
     public ulong Seed { get; }
 
-    /// <summary>Whether the run goes on for one to two hours of virtual time, with repeated faults. Set it before the run starts.</summary>
+    /// <summary>
+    /// Whether the simulation continues for one to two hours of virtual time, with repeated faults. Set it before the start.
+    /// </summary>
     /// <remarks>By default true for every 64th seed: 63, 127 and so on. It has no effect on <see cref="WithWorkload"/>.</remarks>
     public bool IsLong { get; set; }
 
-    /// <summary>Whether the run goes to distant jobs, timers of state machines, and waits of services. By default true.</summary>
+    /// <summary>
+    /// Whether the simulation skips ahead to distant jobs, timers of state machines, and delays in services. By default true.
+    /// </summary>
     /// <remarks>
     /// The requests pause until the application is idle, and then the time up to the deadline passes at once. If the application stays
-    /// busy, all wall clocks are set ahead instead. If this is false, the run advances only at its end, to jobs that fail or have
-    /// not completed yet. It has no effect on <see cref="WithWorkload"/>.
+    /// busy, all wall clocks are set ahead instead. If this property is false, the simulation skips ahead only at its end, to jobs that
+    /// fail or have not completed yet. The property has no effect on <see cref="WithWorkload"/>. A job is distant if it is more than 15 s
+    /// away. For a timer or a delay, the limit is two minutes.
     /// </remarks>
     public bool ReachesDeadlines { get; set; } = true;
 
-    /// <summary>Random numbers for the application and its fakes, which the seed repeats.</summary>
+    /// <summary>Random numbers for the application and its fakes. The same seed gives the same numbers.</summary>
     public SeededRandom Random { get; }
 
-    /// <summary>The virtual time since the start of the run, which all limits of rules measure. It does not drift.</summary>
+    /// <summary>
+    /// The virtual time since the start of the simulation. It does not drift, and the time limits of all rules refer to it.
+    /// </summary>
     /// <remarks>It leaves out the idle time before distant deadlines: see <see cref="ReachesDeadlines"/>.</remarks>
     public TimeSpan Now => site?.Cluster.ProtocolTime ?? TimeSpan.Zero;
 
-    /// <summary>All nodes and then all clients, running or not. Empty before the run starts.</summary>
+    /// <summary>All nodes and then all clients, running or not. Empty before the simulation starts.</summary>
     public IReadOnlyList<SwarmProcess> Processes => site?.Processes ?? [];
 
-    /// <summary>The faults that have begun so far, oldest first. Those that have ended are included.</summary>
+    /// <summary>The faults that have begun so far, oldest first. The list includes faults that have ended.</summary>
     public IReadOnlyList<Incident> Incidents => site?.Incidents ?? [];
 
-    /// <summary>Emits an earlier <see cref="Now"/> at each restore, and zero at a recovery. Commands since then may be lost.</summary>
+    /// <summary>
+    /// Emits the time after which commands may be lost: an earlier <see cref="Now"/> at each restore, and zero at a recovery.
+    /// </summary>
     public IObservable<TimeSpan> DataLosses => Definition.DataLosses.AsObservable();
 
     internal SwarmDefinition Definition { get; } = new();
 
-    /// <summary>Runs one seed. If it fails, repeats it with fewer faults to find those that matter.</summary>
+    /// <summary>Runs the simulation of one seed. If it fails, repeats it with fewer faults to find the faults that matter.</summary>
     /// <param name="seed">Any number.</param>
     /// <param name="configure">Describes the application and its rules. Called for each repetition, so create all fakes within it.</param>
-    /// <returns>What the run has done.</returns>
+    /// <returns>A report of what the simulation has covered.</returns>
     /// <exception cref="SwarmFailedException">A rule is broken. The message has the seed and a short trace.</exception>
     /// <exception cref="InvalidOperationException">
     /// The swarm has no nodes, a registration has no node or client, or <see cref="WithRequests"/> has selected no process.
     /// </exception>
     public static SwarmReport Run(ulong seed, Action<Swarm> configure) => Run([seed], configure);
 
-    /// <summary>Runs seeds one after another, until one fails. Each situation of <see cref="Sometimes"/> must occur in one.</summary>
+    /// <summary>
+    /// Runs seeds one after another, until one fails. Each situation of <see cref="Sometimes"/> must occur in at least one seed.
+    /// </summary>
     /// <param name="seeds">One or more, such as <c>[1, 2, 3]</c>.</param>
-    /// <param name="configure">Describes the application and its rules. Called for each run, so create all fakes within it.</param>
-    /// <returns>What the runs have done.</returns>
+    /// <param name="configure">Describes the application and its rules. Called for each simulation, so create all fakes within it.</param>
+    /// <returns>A report of what the simulations have covered.</returns>
     /// <exception cref="ArgumentException">There is no seed.</exception>
     /// <exception cref="SwarmFailedException">A rule is broken, or a situation has occurred in no seed.</exception>
     /// <exception cref="InvalidOperationException">As for a single seed.</exception>
@@ -96,10 +110,10 @@ public sealed class Swarm
             new() { Kind = RuleKind.Coverage, Rule = missing, At = results[^1].Duration, Detail = "" });
     }
 
-    /// <summary>Runs one seed once, and returns its failures instead of throwing them. For searches of many seeds.</summary>
+    /// <summary>Runs one seed once, and returns its failures instead of throwing them. Use it to search many seeds.</summary>
     /// <param name="seed">Any number.</param>
     /// <param name="configure">As for <see cref="Run(ulong, Action{Swarm})"/>.</param>
-    /// <param name="log">Gets each line of the <see cref="Transcript"/> and of the trace; null for none.</param>
+    /// <param name="log">Receives each line of the <see cref="Transcript"/> and of the trace; null for none.</param>
     /// <exception cref="InvalidOperationException">
     /// The swarm has no nodes, a registration has no node or client, or <see cref="WithRequests"/> has selected no process.
     /// </exception>
@@ -107,7 +121,7 @@ public sealed class Swarm
     {
         ArgumentNullException.ThrowIfNull(configure);
         if (configure.Method.IsDefined(typeof(AsyncStateMachineAttribute), inherit: false))
-            throw new ArgumentException("The function is async, so the run would start before it ends: remove 'async'", nameof(configure));
+            throw new ArgumentException("The function is async, so the test would start before it ends: remove 'async'", nameof(configure));
 
         return new SwarmCase(seed, configure).Run(log);
     }
@@ -165,7 +179,7 @@ public sealed class Swarm
         return WithClients(count, (_, builder) => register(builder));
     }
 
-    /// <summary>Adds processes outside the cluster. At least one of each call is healthy while liveness is checked.</summary>
+    /// <summary>Adds client processes. At least one client from each call of this method is healthy while liveness is checked.</summary>
     /// <param name="count">At least 1.</param>
     /// <param name="register">Must call <c>AddRaftClient</c>. Called for every start.</param>
     [OverloadResolutionPriority(1)]
@@ -179,9 +193,13 @@ public sealed class Swarm
     public Swarm WithClients(int count, Action<SwarmProcess, IHostApplicationBuilder> register) =>
         Change(() => Definition.Clients.Add(ProcessGroup.Create(count, register)));
 
-    /// <summary>Gives processes a caller, which sends a request each second unless it still waits for an answer.</summary>
-    /// <param name="request">Gets a new scope of services. It may throw during faults, but must succeed within 30 s afterwards.</param>
+    /// <summary>Sends a request in each selected process once a second, unless the previous request there is still running.</summary>
+    /// <param name="request">Receives a new scope of services. It may throw during faults, but must succeed within 30 s afterwards.</param>
     /// <param name="at">Selects one process or more. By default all clients, or all nodes if there are no clients.</param>
+    /// <remarks>
+    /// A request may throw during a fault, and for a minute after it. At other times, any exception except a <c>RaftRequestException</c>
+    /// fails the test. A failed assertion of your test framework always fails the test.
+    /// </remarks>
     public Swarm WithRequests(Func<IServiceProvider, Task> request, Func<SwarmProcess, bool>? at = null)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -190,10 +208,10 @@ public sealed class Swarm
 
     /// <summary>Tests a state machine without hosts, on clusters of random size and settings. Its results must be linearizable.</summary>
     /// <param name="workload">The state machine and the commands of its clients.</param>
-    /// <param name="failureDirectory">Gets a file for a failed run, which the playground opens; null for none.</param>
+    /// <param name="failureDirectory">Where a failed simulation is saved as a file that the playground can open; null for no file.</param>
     /// <remarks>
-    /// Such a run is much shorter, has its own rules, and chooses from <see cref="Faults.OfWorkloads"/>. It can be combined only with
-    /// <see cref="With"/> and <see cref="Without"/>.
+    /// Such a simulation is much shorter, has its own rules, and chooses from <see cref="Faults.OfWorkloads"/>. It can be combined only
+    /// with <see cref="With"/> and <see cref="Without"/>.
     /// </remarks>
     public Swarm WithWorkload<TState>(Workload<TState> workload, string? failureDirectory = null)
     {
@@ -203,7 +221,7 @@ public sealed class Swarm
     }
 
     /// <summary>Adds to the faults that a seed may choose, which are <see cref="Faults.Default"/> at first.</summary>
-    /// <param name="faults">Each replaces one with the same name.</param>
+    /// <param name="faults">Each replaces any existing fault with the same name.</param>
     public Swarm With(params IReadOnlyList<Fault> faults)
     {
         ArgumentNullException.ThrowIfNull(faults);
@@ -223,19 +241,19 @@ public sealed class Swarm
         return this;
     }
 
-    /// <summary>Adds a rule of safety, which must hold during all faults.</summary>
-    /// <param name="rule">Its name, such as <c>no order has two invoices</c>.</param>
-    /// <param name="holds">Called every 0.1 s of virtual time. For what can be wrong more briefly, use <see cref="Assert"/>.</param>
+    /// <summary>Adds a safety rule, which must hold during all faults.</summary>
+    /// <param name="rule">The name of the rule, such as <c>no order has two invoices</c>.</param>
+    /// <param name="holds">Called every 0.1 s of virtual time. To catch a shorter violation, use <see cref="Assert"/>.</param>
     /// <param name="describe">Returns details for the report when the rule is broken; null for none.</param>
     public Swarm Always(string rule, Func<bool> holds, Func<string>? describe = null) =>
         Change(() => Definition.Invariants.Add(new(rule, holds, describe)));
 
-    /// <summary>Adds a rule of safety that is checked only in a <see cref="Faults.Clone"/>, which has its own fakes.</summary>
+    /// <summary>Adds a safety rule that is checked only in a <see cref="Faults.Clone"/>, which has its own fakes.</summary>
     /// <inheritdoc cref="Always"/>
     public Swarm AlwaysInClone(string rule, Func<bool> holds) => Change(() => Definition.CloneInvariants.Add(new(rule, holds)));
 
-    /// <summary>Adds a liveness rule. Once a majority and some clients are healed, it is never false for longer than a limit.</summary>
-    /// <param name="rule">Its name, such as <c>all orders have an invoice</c>.</param>
+    /// <summary>Adds a liveness rule. Once a majority and some clients are healed, it must not be false for longer than a limit.</summary>
+    /// <param name="rule">The name of the rule, such as <c>all orders have an invoice</c>.</param>
     /// <param name="holds">Called every 0.1 s of virtual time.</param>
     /// <param name="within">The limit in virtual time, from 0 to an hour.</param>
     /// <param name="describe">Returns details for the report when the rule is broken; null for none.</param>
@@ -248,13 +266,13 @@ public sealed class Swarm
 
     /// <summary>Adds a liveness rule with a short limit. It also applies during the faults, whenever the cluster must serve.</summary>
     /// <remarks>
-    /// The time starts again when a fault begins or ends, the operator acts, or the leader changes. It does not count without a healthy
-    /// majority, while a node is half working, as with a slow disk, or while a fault of your own affects a node or has neither
-    /// <see cref="Fault.Targets"/> nor <see cref="Fault.CanLast"/>. The rule must allow for all other faults of clients and fakes.
+    /// The time starts again when a fault begins or ends, the operator acts, or the leader changes. The time does not count without a
+    /// healthy majority, while a node is degraded, as with a slow disk, or while a fault of your own affects a node or has neither
+    /// <see cref="Fault.Targets"/> nor <see cref="Fault.CanLast"/>. The rule must tolerate all other faults of clients and fakes.
     /// </remarks>
-    /// <param name="rule">Its name, such as <c>a free lock gets a holder</c>.</param>
+    /// <param name="rule">The name of the rule, such as <c>a free lock gets a holder</c>.</param>
     /// <param name="holds">Called every 0.5 s of virtual time.</param>
-    /// <param name="within">For how long it may be false, in virtual time. Not negative.</param>
+    /// <param name="within">How long the condition may be false, in virtual time. It must not be negative.</param>
     /// <param name="describe">Returns details for the report when the rule is broken; null for none.</param>
     public Swarm Promptly(string rule, Func<bool> holds, TimeSpan within, Func<string>? describe = null)
     {
@@ -262,10 +280,15 @@ public sealed class Swarm
         return Change(() => Definition.PromptGoals.Add((new(rule, holds, describe), within)));
     }
 
-    /// <summary>Adds a rule of monitoring. If it is false for a minute, an alarm or a health check must say so within 15 s.</summary>
-    /// <param name="rule">Its name, such as <c>mails are sent</c>.</param>
+    /// <summary>
+    /// Adds a monitoring rule. If it is false for a minute, an alarm or a health check must report the problem within 15 s.
+    /// </summary>
+    /// <param name="rule">The name of the rule, such as <c>mails are sent</c>.</param>
     /// <param name="holds">Called every 0.1 s of virtual time, once a majority and some clients are healed.</param>
-    /// <param name="subject">Must begin a word, in any case, in the name or text of an alarm, or of a check that is not healthy.</param>
+    /// <param name="subject">
+    /// The text with which a word must begin in the name or message of an alarm, or of a health check that is not healthy. The comparison
+    /// is case-insensitive.
+    /// </param>
     public Swarm HoldsOrIsReported(string rule, Func<bool> holds, string subject)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(subject);
@@ -273,16 +296,20 @@ public sealed class Swarm
     }
 
     /// <summary>Demands that a situation occurs in at least one of the seeds that are passed to <c>Run</c> together.</summary>
-    /// <param name="situation">Its name, such as <c>an old token is refused</c>.</param>
+    /// <param name="situation">The name of the situation, such as <c>an old token is refused</c>.</param>
     /// <param name="occurs">Called every 0.1 s of virtual time, until it returns true.</param>
     /// <exception cref="ArgumentException">The name is empty, or was already used.</exception>
-    /// <remarks>A rule that holds says little if the run never came near it. This is the "sometimes assertion" of Antithesis.</remarks>
+    /// <remarks>
+    /// A rule proves little if the simulation never came close to breaking it. This is the "sometimes assertion" of Antithesis.
+    /// </remarks>
     public Swarm Sometimes(string situation, Func<bool> occurs) => Definition.Situations.Exists(other => other.Name == situation)
         ? throw new ArgumentException($"\"{situation}\" was added twice: give each situation its own name", nameof(situation))
         : Change(() => Definition.Situations.Add(new(situation, occurs ?? throw new ArgumentNullException(nameof(occurs)))));
 
     /// <summary>Lets the application keep logging some errors without a fault, as when a fake fails at random.</summary>
-    /// <param name="text">A part of their category, their message, or the type or message of their exception. The case matters.</param>
+    /// <param name="text">
+    /// A case-sensitive substring of the category or message of these errors, or of the type or message of their exception.
+    /// </param>
     /// <exception cref="ArgumentException">The text is empty.</exception>
     public Swarm AllowErrors(string text)
     {
@@ -290,7 +317,7 @@ public sealed class Swarm
         return Change(() => Definition.AllowedErrors.Add(text));
     }
 
-    /// <summary>Ends the run without requests. Within 90 s, the log must then stop growing for at least 30 s.</summary>
+    /// <summary>Ends the simulation without requests. Within 90 s, the log must then stop growing for at least 30 s.</summary>
     /// <param name="stopWork">Stops all work of the application that proposes commands, such as taking and releasing locks.</param>
     public Swarm WithIdleEnd(Action stopWork)
     {
@@ -298,7 +325,7 @@ public sealed class Swarm
         return Change(() => Definition.StopWork += stopWork);
     }
 
-    /// <summary>Disposes of a fake, such as a database connection, at the end of the run.</summary>
+    /// <summary>Disposes of a fake, such as a database connection, at the end of the simulation.</summary>
     /// <returns>The argument.</returns>
     public T Use<T>(T resource) where T : IDisposable
     {
@@ -306,12 +333,12 @@ public sealed class Swarm
         return resource;
     }
 
-    /// <summary>Checks a rule of safety now, from a fake or a service. It does not throw, so no service can hide the failure.</summary>
+    /// <summary>Checks a safety rule now, from a fake or a service. It does not throw, so no service can hide the failure.</summary>
     /// <remarks>It has no effect in a second cluster, such as a clone, whose fakes do not know its past.</remarks>
-    /// <exception cref="InvalidOperationException">The run has not started.</exception>
+    /// <exception cref="InvalidOperationException">The simulation has not started.</exception>
     public void Assert(string rule, bool holds, string detail = "")
     {
-        if (site is null) throw new InvalidOperationException($"The run has not started: to add a rule, call {nameof(Always)}");
+        if (site is null) throw new InvalidOperationException($"The simulation has not started: to add a rule, call {nameof(Always)}");
         if (!holds) site.Trace.Fail(RuleKind.Safety, rule, detail);
     }
 
@@ -337,7 +364,7 @@ public sealed class Swarm
     }
 
     /// <inheritdoc cref="CrashBackoffs.MayWait(string, string)"/>
-    internal bool MayWaitAfterDeaths(string name, string instance = "") => site!.Work.CrashBackoffs.MayWait(name, instance);
+    internal bool MayWaitAfterCrashes(string name, string instance = "") => site!.Work.CrashBackoffs.MayWait(name, instance);
 
     /// <summary>The <see cref="Now"/> of each election so far.</summary>
     internal IEnumerable<TimeSpan> Elections => site!.Elections.Select(election => election.At);
@@ -346,7 +373,7 @@ public sealed class Swarm
 
     private void ThrowIfStarted()
     {
-        if (site is not null) throw new InvalidOperationException("The run has started: add all processes, faults and rules before");
+        if (site is not null) throw new InvalidOperationException("The simulation has started: add processes, faults and rules first");
     }
 
     private Swarm Change(Action change)

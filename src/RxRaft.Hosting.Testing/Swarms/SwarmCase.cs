@@ -9,7 +9,7 @@ internal sealed record SwarmCase(ulong Seed, Action<Swarm> Configure)
     /// <summary>The <see cref="PlannedFault.Number"/> of each fault that is left out.</summary>
     public ImmutableHashSet<int> Omitted { get; private init; } = [];
 
-    /// <summary>The rule whose failure ends the run early; null if all failures are of interest.</summary>
+    /// <summary>The rule whose failure ends the simulation early; null if all failures are of interest.</summary>
     public string? SoughtRule { get; private init; }
 
     public SwarmResult Run(Action<string>? log = null)
@@ -45,7 +45,7 @@ internal sealed record SwarmCase(ulong Seed, Action<Swarm> Configure)
         var smallest = search.Shrink(repeated);
         var cause = smallest.Begun.Count switch
         {
-            0 => "It needs no fault for that",
+            0 => "The rule breaks even without faults",
             1 => $"1 of its {original.Plan.Count} faults is enough",
             var count => $"{count} of its {original.Plan.Count} faults are enough",
         };
@@ -80,7 +80,7 @@ internal sealed record SwarmCase(ulong Seed, Action<Swarm> Configure)
 }
 
 /// <param name="Plan">The faults that were not omitted.</param>
-/// <param name="Begun">Those that took place before the run ended.</param>
+/// <param name="Begun">Those that took place before the simulation ended.</param>
 internal sealed record RunOutcome(
     RunTrace Trace, IReadOnlyList<PlannedFault> Plan, IReadOnlyList<PlannedFault> Begun, TimeSpan Duration, long EffectCount,
     IReadOnlyList<WorkSummary> Work);

@@ -3,14 +3,14 @@ using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Testing;
 
-/// <summary>What a test has told its <see cref="Swarm"/>. It refers to fakes, so it serves for one run.</summary>
+/// <summary>What a test has told its <see cref="Swarm"/>. It refers to fakes, so it serves for one simulation.</summary>
 internal sealed class SwarmDefinition : IDisposable
 {
     /// <summary>Sets what only the tests of RxRaft itself can change.</summary>
     public Func<RaftNodeOptions, RaftNodeOptions> CustomizeNode { get; set; } = node => node;
 
     /// <summary>Whether each rule asks <see cref="CrashBackoffs"/> about its own work. Otherwise a rule may depend on any work.</summary>
-    public bool RulesAllowForDeaths { get; set; }
+    public bool RulesAllowForCrashes { get; set; }
 
     public ProcessGroup? Nodes { get; set; }
 

@@ -7,8 +7,10 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>A node or a client of a <see cref="Swarm"/>, through all its restarts. Its services can inject it.</summary>
-/// <remarks>A supervisor starts it again a second after it has ended.</remarks>
+/// <summary>
+/// A node or a client of a <see cref="Swarm"/>. The object stays the same through restarts, and its services can inject it.
+/// </summary>
+/// <remarks>A supervisor restarts the process one second after it has ended.</remarks>
 public sealed class SwarmProcess
 {
     internal const string ReadinessCheck = "swarm-readiness";
@@ -36,22 +38,24 @@ public sealed class SwarmProcess
         client = new(SimulatedHosts.Of(Cluster), name, Register);
     }
 
-    /// <summary>Its name in traces, such as <c>S1</c> or <c>client 2</c>.</summary>
+    /// <summary>The name of the process in traces, such as <c>S1</c> or <c>client 2</c>.</summary>
     public string Name { get; }
 
-    /// <summary>False for a client.</summary>
+    /// <summary>Whether the process is a node. It is false for a client.</summary>
     public bool IsNode => client is null;
 
-    /// <summary>Whether it has the next release of the application. Let the registration depend on it to test an upgrade.</summary>
+    /// <summary>
+    /// Whether the process runs the next release of the application. To test an upgrade, check this in your registration.
+    /// </summary>
     public bool HasNextRelease { get; internal set; }
 
-    /// <summary>The number of its starts so far, with the one that is being registered.</summary>
+    /// <summary>How often the process has started, including the start whose services are being registered.</summary>
     public int StartCount { get; private set; }
 
-    /// <summary>Whether it runs at the moment. One that is paused, starts or shuts down does.</summary>
+    /// <summary>Whether the process is running. A process that is paused, starting or shutting down counts as running.</summary>
     public bool IsRunning => client?.IsRunning ?? Cluster.IsRunning(Node);
 
-    /// <summary>Whether it should work: no fault affects it, and the operator has not stopped it. This asks no health check.</summary>
+    /// <summary>Whether no fault affects the process, and the operator has not stopped it. No health check is called.</summary>
     public bool IsHealthy => IsEnabled && !fleet.Incidents.Exists(incident => incident.Affects(this));
 
     /// <summary>The alarms that its node has at the moment. Empty for a client, and while the node does not run.</summary>
@@ -117,7 +121,9 @@ public sealed class SwarmProcess
     internal SimulatedApplication? Application =>
         !IsRunning ? null : client?.Application ?? ((SimulatedHost?)Cluster.GetHost(Node))?.Application;
 
-    /// <summary>Kills it, if it runs. The supervisor starts it again. Its own code continues until it waits.</summary>
+    /// <summary>
+    /// Kills the process if it is running. The supervisor restarts it. Code that kills its own process continues until it waits.
+    /// </summary>
     public void Kill() => End(Cluster.KillProcess, Cluster.KillProcess);
 
     /// <summary>Returns the <see cref="Name"/>.</summary>

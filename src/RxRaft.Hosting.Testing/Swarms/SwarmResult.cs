@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>The outcome of one run of a <see cref="Swarm"/>. It is the same in every process.</summary>
+/// <summary>The outcome of one simulation of a <see cref="Swarm"/>. It is the same in every process.</summary>
 public sealed class SwarmResult
 {
     private readonly Func<SwarmFailure, string> explain;
@@ -9,7 +9,9 @@ public sealed class SwarmResult
     internal SwarmResult(Func<SwarmFailure, string> explain, Func<IReadOnlyList<string>, SwarmResult> repeatWithout) =>
         (this.explain, this.repeatWithout) = (explain, repeatWithout);
 
-    /// <summary>The first failure of each broken rule, oldest first. Empty if the run passed. A safety failure ends the run.</summary>
+    /// <summary>
+    /// The first failure of each broken rule, oldest first. Empty if the test passed. A safety failure ends the simulation.
+    /// </summary>
     public IReadOnlyList<SwarmFailure> Failures { get; internal init; } = [];
 
     /// <summary>The <see cref="Fault.Name"/> of each fault that has begun, oldest first, with repetitions.</summary>
@@ -19,27 +21,31 @@ public sealed class SwarmResult
     /// <summary>Which work has run, how often, and which faults have hit it, ordered by name.</summary>
     public IReadOnlyList<WorkSummary> Work { get; internal init; } = [];
 
-    /// <summary>For each situation of <see cref="Swarm.Sometimes"/>, whether it has occurred in this run.</summary>
+    /// <summary>For each situation of <see cref="Swarm.Sometimes"/>, whether it has occurred in this simulation.</summary>
     public IReadOnlyDictionary<string, bool> Situations { get; internal init; } = new Dictionary<string, bool>();
 
     /// <summary>An item for each time that a node has raised an alarm, oldest first.</summary>
     public IReadOnlyList<AlarmKind> Alarms { get; internal init; } = [];
 
-    /// <summary>The length of the run in virtual time.</summary>
+    /// <summary>The length of the simulation in virtual time.</summary>
     public TimeSpan Duration { get; internal init; }
 
-    /// <summary>The number of effects of all nodes. It almost certainly differs between two runs that are not the same.</summary>
+    /// <summary>The number of effects of all nodes. Two different simulations almost certainly have different numbers.</summary>
     public long EffectCount { get; internal init; }
 
-    /// <summary>Repeats the run with fewer and fewer faults, and returns the trace of the smallest run that breaks a rule.</summary>
+    /// <summary>
+    /// Repeats the simulation with fewer and fewer faults, and returns the trace of the smallest one that breaks the rule.
+    /// </summary>
     /// <param name="failure">One of the <see cref="Failures"/>.</param>
-    /// <exception cref="ArgumentException">It is from another run.</exception>
+    /// <exception cref="ArgumentException">The failure is from another simulation.</exception>
     public string Explain(SwarmFailure failure) => Failures.Contains(failure)
         ? explain(failure)
-        : throw new ArgumentException($"This run does not have that failure: pass one of its {nameof(Failures)}", nameof(failure));
+        : throw new ArgumentException($"This simulation does not have that failure: pass one of its {nameof(Failures)}", nameof(failure));
 
-    /// <summary>Repeats the run without some faults, to see what a known failure hides. The others keep their planned times.</summary>
-    /// <param name="faults">Their names.</param>
+    /// <summary>
+    /// Repeats the simulation without some faults, to see what a known failure hides. The other faults keep their planned times.
+    /// </summary>
+    /// <param name="faults">The names of the faults to leave out.</param>
     public SwarmResult RepeatWithout(params IReadOnlyList<string> faults)
     {
         ArgumentNullException.ThrowIfNull(faults);
@@ -56,10 +62,10 @@ public sealed record SwarmFailure
     /// <summary>The kind of the rule.</summary>
     public required RuleKind Kind { get; init; }
 
-    /// <summary>Its name, which is the same for all seeds.</summary>
+    /// <summary>The name of the rule, which is the same for all seeds.</summary>
     public required string Rule { get; init; }
 
-    /// <summary>The virtual time since the start of the run.</summary>
+    /// <summary>The virtual time since the start of the simulation.</summary>
     public required TimeSpan At { get; init; }
 
     /// <summary>What was seen. It may be empty.</summary>
@@ -78,7 +84,7 @@ public enum RuleKind
     /// <summary>The work gets done while a majority of the nodes and some clients are healthy.</summary>
     Liveness,
 
-    /// <summary>Alarms and health checks say what is true, and their remedies work.</summary>
+    /// <summary>Alarms and health checks report the true state, and their remedies work.</summary>
     Monitoring,
 
     /// <summary>A situation occurs in some seed: see <see cref="Swarm.Sometimes"/>.</summary>
@@ -90,6 +96,6 @@ public sealed class SwarmFailedException : RaftException
 {
     internal SwarmFailedException(string trace, SwarmFailure failure) : base(trace) => Failure = failure;
 
-    /// <summary>The first failure of the run with all its faults.</summary>
+    /// <summary>The first failure of the original simulation, which had all its faults.</summary>
     public SwarmFailure Failure { get; }
 }

@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>One run of a swarm of hosts, from its first phase to its last. Only this class advances the time.</summary>
+/// <summary>One simulation of a swarm of hosts, from its first phase to its last. Only this class advances the time.</summary>
 internal sealed class SwarmRun : IFaultRun, IDisposable
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
@@ -107,9 +107,9 @@ internal sealed class SwarmRun : IFaultRun, IDisposable
     public bool AreAlarmsOverdue(TimeSpan start) => Now >= CrashBackoffs.Postpone(start) + MonitoringChecker.SilenceLimit;
 
     /// <summary>Returns the time from which the limit of one of the test's own rules counts.</summary>
-    public TimeSpan PostponeOwnRule(TimeSpan start) => Site.Swarm.Definition.RulesAllowForDeaths ? start : CrashBackoffs.Postpone(start);
+    public TimeSpan PostponeOwnRule(TimeSpan start) => Site.Swarm.Definition.RulesAllowForCrashes ? start : CrashBackoffs.Postpone(start);
 
-    /// <summary>Records a failure after which the rest of the run would mean nothing, and ends the run.</summary>
+    /// <summary>Records a failure after which the rest of the simulation would mean nothing, and ends the simulation.</summary>
     public void Abort(RuleKind kind, string rule, string detail)
     {
         Trace.Fail(kind, rule, detail);
@@ -183,7 +183,7 @@ internal sealed class SwarmRun : IFaultRun, IDisposable
         if (Trace.Failures is []) Schedule.Operate(Operator.RequireRoutineOfAll);
     }
 
-    /// <summary>Plays one fault of a long run. The application must recover from the tenth as it did from the first.</summary>
+    /// <summary>Plays one fault of a long simulation. The application must recover from the tenth as it did from the first.</summary>
     private void Repeat(PlannedFault planned)
     {
         if (Schedule.BeginRepeated(planned)) Check(planned.Duration!.Value);

@@ -2,7 +2,7 @@ using System.Reactive.Concurrency;
 
 namespace RxRaft.Testing;
 
-/// <summary>One run of some work in one process. It flows with the code of that work, as part of its <see cref="CodeOrigin"/>.</summary>
+/// <summary>One execution of some work in one process. It flows with its code, as part of its <see cref="CodeOrigin"/>.</summary>
 /// <param name="process">The process.</param>
 /// <param name="id">Null for code that is not the application's.</param>
 internal sealed class TrackedWork(VirtualProcess process, WorkId? id)

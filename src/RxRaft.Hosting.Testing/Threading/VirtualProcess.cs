@@ -5,7 +5,7 @@ using System.Reactive.Subjects;
 
 namespace RxRaft.Testing;
 
-/// <summary>One run of an application, from its start to its end. Afterwards nothing that it has scheduled or awaited runs.</summary>
+/// <summary>One execution of an application, from start to end. Afterwards nothing that it has scheduled or awaited runs.</summary>
 internal sealed class VirtualProcess : IDisposable
 {
     /// <summary>The name of the property that is violated by an exception of a service.</summary>

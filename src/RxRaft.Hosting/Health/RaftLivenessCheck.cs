@@ -38,5 +38,5 @@ internal sealed class RaftLivenessCheck(
 }
 
 /// <summary>Work that runs in this process on behalf of a state machine.</summary>
-/// <param name="GetLongestTime">Returns the longest time for which a run has ignored its cancellation; zero if none does.</param>
+/// <param name="GetLongestTime">Returns the longest time for which an execution has ignored its cancellation; zero if none does.</param>
 internal sealed record StoppingWork(Func<TimeSpan> GetLongestTime);

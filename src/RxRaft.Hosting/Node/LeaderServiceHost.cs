@@ -10,7 +10,7 @@ using Microsoft.Extensions.Options;
 namespace RxRaft.Hosting;
 
 /// <summary>Runs one leader service while the node is the leader, and stops it before the node transfers leadership.</summary>
-/// <param name="run">Gets the instance of one run, its context, and the token that stops it.</param>
+/// <param name="run">Gets the instance of one execution, its context, and the token that stops it.</param>
 internal sealed class LeaderServiceHost<T>(
     IServiceProvider services, TimeSpan? progressTimeout, Func<T, WorkContext, CancellationToken, Task> run)
     : IHostedService, IDisposable

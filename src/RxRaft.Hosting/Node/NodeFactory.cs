@@ -47,7 +47,7 @@ internal sealed class NodeFactory(
             var hooks      = new HostHooks(telemetry, stopNode)
             {
                 LogObserverFailure = LogObserverFailure,
-                CreateRunLog       = work => workLogger.CreateRunLog(work, "this node leads", write => write()),
+                CreateExecutionLog       = work => workLogger.CreateExecutionLog(work, "this node leads", write => write()),
                 LogMissingCheck    = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).CheckUnavailable,
                 LogWrongKeys       = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory)).QueryKeysWrong,
                 Outboxes           = options.RequiresOutboxHandlers ? [.. handled] : null,

@@ -60,7 +60,7 @@ internal sealed class RaftHost(
     /// <inheritdoc cref="INodeEnvironment.Time"/>
     public TimeProvider Time => environment.Time;
 
-    /// <summary>How long a planned hand-over waits for the outboxes, and for leader services.</summary>
+    /// <summary>How long a planned handover waits for the outboxes, and for leader services.</summary>
     public TimeSpan DrainTimeout => options.Value.LeadershipTransferTimeout;
 
     private RunningNode StartedNode => Running ?? throw new InvalidOperationException(

@@ -24,7 +24,7 @@ internal static class ServiceRegistrations
     public static void RequireNewInstances(this IServiceCollection services, Type type)
     {
         if (Find(services, type) is { Lifetime: ServiceLifetime.Singleton })
-            throw new InvalidOperationException($"{type.Name} is a singleton of the container, but each run needs a new instance: "
+            throw new InvalidOperationException($"{type.Name} is a singleton of the container, but each execution needs a new instance: "
                 + $"remove AddSingleton<{type.Name}>. If other services use {type.Name}, move what they need into a class of its own");
     }
 

@@ -12,7 +12,7 @@ public sealed record ClusterStatus
     /// <summary>The id of the leader; null if no node that answers is the leader or follows one.</summary>
     public ulong? Leader { get; init; }
 
-    /// <summary>The leader's term, or that of this node.</summary>
+    /// <summary>The leader's term, or else the term of this node.</summary>
     public required ulong Term { get; init; }
 
     /// <summary>The active feature level of the main state machine; 0 if none is active.</summary>
@@ -33,7 +33,7 @@ public sealed record ClusterStatus
     /// <summary>The <see cref="FailureTolerance"/> if all voters are available: 1 for three voters, 2 for five.</summary>
     public int? MaxFailureTolerance { get; init; }
 
-    /// <summary>The tolerance in one line of English. Below its maximum, also why, and what to do. Null without a leader.</summary>
+    /// <summary>The failure tolerance in one line of English, with a cause and a remedy if it is reduced. Null without a leader.</summary>
     public string? ToleranceDescription { get; init; }
 
     /// <summary>
@@ -53,7 +53,7 @@ public sealed record ClusterStatus
 /// <summary>The remote clients of one state machine that run one version of one program. They report these values themselves.</summary>
 public sealed record ClientStatus
 {
-    /// <summary>The name of the program's entry assembly. Like all texts: at most 64 printable characters, no spaces.</summary>
+    /// <summary>The name of the program's entry assembly. Each text has at most 64 printable characters and no spaces.</summary>
     public required string Application { get; init; }
 
     /// <summary>The informational version of that assembly.</summary>
@@ -65,10 +65,10 @@ public sealed record ClientStatus
     /// <summary>The lowest level that their state machine supports; 0 if a client in another language did not say.</summary>
     public required int MinFeatureLevel { get; init; }
 
-    /// <summary>The highest such level, or 0.</summary>
+    /// <summary>The highest level that their state machine supports; 0 if a client did not say.</summary>
     public required int MaxFeatureLevel { get; init; }
 
-    /// <summary>Their number at the member that has the most. A client connects to every member that it can reach.</summary>
+    /// <summary>The highest number of these clients at any one member. A client connects to every member that it can reach.</summary>
     public required int Count { get; init; }
 
     /// <summary>The state machine that the levels belong to; null for the main one.</summary>
@@ -163,10 +163,10 @@ public sealed record NodeReport
     /// <summary>The estimated memory of each state in bytes, by the name of its state machine. Empty until it is measured.</summary>
     public IReadOnlyDictionary<string, long> StateBytes { get; init => field = value ?? NoSizes; } = NoSizes;
 
-    /// <summary>By how many bytes the states can grow until <see cref="Limits.MaxStateBytes"/>; null until they are measured.</summary>
+    /// <summary>The bytes by which the states can grow before <see cref="Limits.MaxStateBytes"/>; null until they are measured.</summary>
     public long? StateRoomBytes { get; init; }
 
-    /// <summary>For how long at most this leader still accepts all commands although the state is full; otherwise null.</summary>
+    /// <summary>The time left in which this leader accepts all commands even if the state is full; null outside such a period.</summary>
     public double? AdmissionSeconds { get; init; }
 
     /// <inheritdoc cref="NodeStatus.SnapshotFeatureLevel"/>
@@ -203,7 +203,7 @@ public sealed record StateMachineStatus
     /// <summary>Its active level, as far as the node knows; 0 until the state machine is active.</summary>
     public required int FeatureLevel { get; init; }
 
-    /// <summary>Its level in the node's snapshot, at least 1. Do not raise its lowest level above this.</summary>
+    /// <summary>Its level in the node's snapshot, at least 1. Do not raise <c>MinFeatureLevel</c> above this level.</summary>
     public required int SnapshotFeatureLevel { get; init; }
 
     /// <summary>The highest level that the node's program supports.</summary>

@@ -39,9 +39,9 @@ public sealed class RaftOperations
     /// <param name="id">The node; null for this one.</param>
     /// <param name="cancellationToken">Ends the wait, which takes at most a second.</param>
     /// <exception cref="RaftRequestException">
-    /// <see cref="RequestFailure.Rejected"/> if the other voters would be no quorum of available ones; the message names those
-    /// that are missing. <see cref="RequestFailure.Unavailable"/> without a leader. The cause is <see cref="RejectionCause.UnknownMember"/>
-    /// if another node is named that has never been a member.
+    /// <see cref="RequestFailure.Rejected"/> if the other voters that are available would not form a quorum; the message names the missing
+    /// voters. <see cref="RequestFailure.Unavailable"/> without a leader. The cause is <see cref="RejectionCause.UnknownMember"/> if
+    /// another node is named that has never been a member.
     /// </exception>
     /// <remarks>It reserves nothing: two nodes that ask at the same time may both succeed, so stop one at a time.</remarks>
     public async Task EnsureCanStopAsync(NodeId? id = null, CancellationToken cancellationToken = default)
@@ -95,7 +95,7 @@ public sealed class RaftOperations
 
     /// <summary>
     /// Activates the feature levels and new state machines that <see cref="ProtocolOptions.HoldUpgrades"/> holds back, without a restart.
-    /// <b>The previous release cannot run after that.</b> The option stays, and holds the next release.
+    /// <b>The previous release cannot run afterwards.</b> The option stays set, and also holds back the next release.
     /// </summary>
     /// <exception cref="RaftRequestException">
     /// The request has failed, for example because a member has an older program or is down, or because <c>UpgradeState</c> fails.
@@ -104,7 +104,7 @@ public sealed class RaftOperations
         ExecuteAtLeaderAsync(new(OperatorRequest.FinishUpgrade), cancellationToken);
 
     /// <summary>Starts the outboxes of a cluster that was restored under another name. Does nothing if they are not paused.</summary>
-    /// <remarks>All items that wait are then done, also those that the original cluster has done since the backup.</remarks>
+    /// <remarks>All waiting items are then handled, even if the original cluster has handled them since the backup.</remarks>
     /// <exception cref="RaftRequestException">The request has failed.</exception>
     public Task StartOutboxAsync(CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.StartOutbox), cancellationToken);

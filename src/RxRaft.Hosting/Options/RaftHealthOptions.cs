@@ -1,6 +1,8 @@
 namespace RxRaft.Hosting;
 
-/// <summary>Limits for the readiness check. Exceeding the read timeout makes a node unhealthy; the others make it degraded.</summary>
+/// <summary>
+/// Limits for the readiness check. Exceeding the read timeout makes a node unhealthy; exceeding another limit makes it degraded.
+/// </summary>
 public sealed record RaftHealthOptions
 {
     /// <summary>Maximum number of entries in the log that are not applied yet. By default 10,000.</summary>

@@ -8,7 +8,7 @@ namespace RxRaft.Hosting;
 /// The election timeouts, the heartbeat interval and the clock drift bound belong to the cluster: new values apply when all voters have
 /// been started with them.
 /// In the host's environment Development, the required options may all be missing, unless <see cref="Join"/> or <see cref="Tls"/> is set.
-/// The node is then a cluster of its own, at a free loopback port.
+/// The node then forms a single-node cluster, at a free loopback port.
 /// </remarks>
 public sealed record RaftOptions : CommonNodeOptions
 {
@@ -78,8 +78,8 @@ public sealed record RaftOptions : CommonNodeOptions
     public Dictionary<string, ClientPermissions> Clients { get; init; } = [];
 
     /// <summary>
-    /// Address of the server that <c>AddOperatorServer</c> adds: an IP address and a port. By default that of <see cref="Listen"/>, with a
-    /// port that is higher by 1,000.
+    /// Address of the server that <c>AddOperatorServer</c> adds: an IP address and a port. By default the address of <see cref="Listen"/>,
+    /// with a port that is higher by 1,000.
     /// </summary>
     public string? OperatorListen { get; set; }
 
@@ -93,7 +93,7 @@ public sealed record RaftOptions : CommonNodeOptions
     public bool TransferLeadershipOnShutdown { get; set; } = true;
 
     /// <summary>
-    /// Maximum time for the running handlers of outboxes to finish before a planned hand-over. When the host stops, the leader services
+    /// Maximum time for the running handlers of outboxes to finish before a planned handover. When the host stops, the leader services
     /// then get the same time to return, and so does the transfer of leadership. By default 5 s.
     /// The shutdown timeout of the host, 30 s by default, limits all three.
     /// </summary>

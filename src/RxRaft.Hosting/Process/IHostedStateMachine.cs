@@ -7,6 +7,6 @@ namespace RxRaft.Hosting;
 public interface IHostedStateMachine
 {
     /// <summary>Says what is missing and how to add it; null if nothing is. Called once, before the node starts.</summary>
-    /// <param name="services">Those of the host. If something is missing, the host does not start.</param>
+    /// <param name="services">The services of the host. If something is missing, the host does not start.</param>
     string? FindMissingService(IServiceProvider services);
 }

@@ -25,7 +25,7 @@ public sealed class RaftProcess : IDisposable
     /// </remarks>
     public IScheduler LeaseScheduler => leaseScheduler.Value;
 
-    /// <summary>For timeouts that the application can observe, such as that of a lock. It shares the thread of the leases.</summary>
+    /// <summary>For timeouts that the application can observe, such as a lock's timeout. It shares the thread of the leases.</summary>
     /// <remarks>In a simulation, it continues while the cluster is idle.</remarks>
     public IScheduler TimeoutScheduler => environment.WithApplicationClock(LeaseScheduler);
 
@@ -46,7 +46,7 @@ public sealed class RaftProcess : IDisposable
     /// <summary>Whether its schedulers continue until the process ends, because they keep a lease.</summary>
     internal bool OutlastsHost { get; set; }
 
-    /// <summary>Returns a new random id. In a simulation, the seed repeats it.</summary>
+    /// <summary>Returns a new random id. In a simulation, the same seed gives the same ids.</summary>
     public Guid CreateId() => environment.CreateId();
 
     void IDisposable.Dispose()

@@ -12,10 +12,10 @@ var raft = builder.Services.AddRaft(section);
 #endif
 raft.AddLocks().AddWorkers().AddOperatorServer();
 
-// The server keeps the settings of your services. It follows none of theirs, so none can change its own log or its metrics.
+// The server stores the settings of your services, but does not apply them to itself. So they cannot change its logging or metrics.
 raft.AddSettings(sections: ["Server"], startTimeout: TimeSpan.FromSeconds(10));
 
-// The port of the metrics is open to all, so its callers must not be able to exhaust the voter.
+// Anyone can reach the metrics port, so its callers must not be able to exhaust the voter's resources.
 builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.MaxConcurrentConnections = 32);
 builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("RxRaft").AddPrometheusExporter());
 
@@ -28,5 +28,5 @@ try
 }
 catch (OperationCanceledException) when (stopping.IsCancellationRequested)
 {
-    // The server was stopped while it waited for a quorum. That is no failure.
+    // The server was stopped while it waited for a quorum. That is not a failure.
 }

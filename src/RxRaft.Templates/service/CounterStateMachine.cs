@@ -13,7 +13,7 @@ public sealed record CounterState(ImmutableDictionary<string, long> Counts);
 [RaftCommand("increment")]
 public sealed record Increment(string Name) : ICommand<CounterState, long>
 {
-    // Every node runs this and must get the same result: use no I/O, no random numbers, and only the clocks of the context.
+    // Every node runs this and must get the same result. Do not use I/O or random numbers. For the time, use context.WallClock.
     public (CounterState, long) Apply(CounterState state, ApplyContext context)
     {
         var count = state.Counts.GetValueOrDefault(Name) + 1;

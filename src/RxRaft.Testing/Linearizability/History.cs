@@ -4,8 +4,7 @@ using System.Linq;
 namespace RxRaft.Testing;
 
 /// <summary>
-/// The recorded operations of the clients of a system, in the order of their events. Immutable: adding an event returns a
-/// new history.
+/// The recorded operations of the clients of a system, in the order of their events. Immutable: adding an event returns a new history.
 /// </summary>
 /// <typeparam name="TCommand">The commands that clients send.</typeparam>
 /// <typeparam name="TResult">The results that clients receive.</typeparam>

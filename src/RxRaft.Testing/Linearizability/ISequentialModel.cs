@@ -21,9 +21,8 @@ public interface ISequentialModel<TState, TCommand, TResult>
     IEqualityComparer<TState> StateComparer => ValueComparer<TState>.Default;
 
     /// <summary>
-    /// Returns the part of the state that a command reads and writes, such as a key. Commands of different parts must be
-    /// independent. Each part is then checked separately, which is much faster. By default null: the command may use the
-    /// whole state.
+    /// Returns the key of the data that a command reads and writes. Commands with different keys must be independent. Each key is then
+    /// checked separately, which is much faster. By default null: the command may use the whole state.
     /// </summary>
     /// <remarks>Linearizability is a local property: Herlihy and Wing, 1990, theorem 1.</remarks>
     string? GetPartitionKey(TCommand command) => null;

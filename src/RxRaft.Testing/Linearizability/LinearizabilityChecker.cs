@@ -8,8 +8,8 @@ namespace RxRaft.Testing;
 /// each operation takes effect at one moment between its invocation and its return.
 /// </summary>
 /// <remarks>
-/// Herlihy and Wing, 1990. The search is that of Wing and Gong (1993) with the improvement of Lowe (2017). It runs separately
-/// for each part of the state if the model defines parts.
+/// Herlihy and Wing, 1990. The search follows Wing and Gong (1993) with the improvement of Lowe (2017). It runs separately for each
+/// partition key if the model defines such keys.
 /// </remarks>
 [Experimental("RXRAFT001")]
 public static class LinearizabilityChecker

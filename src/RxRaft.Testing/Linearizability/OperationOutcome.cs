@@ -6,7 +6,7 @@ public abstract record OperationOutcome<TResult>
 {
     private OperationOutcome() { }
 
-    /// <summary>The client received a result: the operation took effect before that.</summary>
+    /// <summary>The client received a result, so the operation took effect before that time.</summary>
     /// <param name="Result">The result.</param>
     /// <param name="At">The time at which the client received it.</param>
     public sealed record Returned(TResult Result, TimeSpan At) : OperationOutcome<TResult>;

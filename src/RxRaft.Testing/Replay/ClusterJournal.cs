@@ -5,11 +5,13 @@ using Kind = RxRaft.Proto.Journals.ClusterEvent.Types.Kind;
 
 namespace RxRaft.Testing;
 
-/// <summary>Records all nodes of a simulated cluster, and its crashes, pauses and cut links, as one file for the playground.</summary>
+/// <summary>
+/// Records all nodes of a simulated cluster, with its crashes, pauses and network partitions, as one file for the playground.
+/// </summary>
 /// <remarks>
 /// The cluster must use the algorithm that <see cref="WrapAlgorithm"/> returns. Call <see cref="Attach"/> before the cluster starts.
-/// Recording does not change the run. journal.proto describes the format, and the playground reads it, without the state
-/// machine. Use it on the thread of the simulation.
+/// Recording does not change the simulation. journal.proto describes the format, and the playground reads it, without the state machine.
+/// Use it on the thread of the simulation.
 /// </remarks>
 public sealed class ClusterJournal
 {
@@ -18,7 +20,7 @@ public sealed class ClusterJournal
     private readonly Dictionary<NodeId, StateSaver> stateSavers = [];
     private readonly Dictionary<NodeId, TimeSpan> pauseEnds = [];
 
-    /// <summary>The first place at which each violation and alarm was visible, by its text. The run continues after them.</summary>
+    /// <summary>The first place at which each violation and alarm was visible, by its text. The simulation continues after them.</summary>
     private readonly Dictionary<string, (int Offset, TimeSpan Time)> symptoms = [];
     private SimulatedCluster? attachedCluster;
     private bool isVariant;
@@ -60,9 +62,9 @@ public sealed class ClusterJournal
         cluster.Events.Subscribe(OnEvent);
     }
 
-    /// <summary>Returns the content of the file for the run so far.</summary>
-    /// <param name="title">The name of the run, for people.</param>
-    /// <param name="failure">Its failure. It is marked where a check found it, or else at the end.</param>
+    /// <summary>Returns the content of the file for the simulation so far.</summary>
+    /// <param name="title">The name of the simulation, for people.</param>
+    /// <param name="failure">The failure of the simulation. It is shown where a check found it, or else at the end.</param>
     /// <exception cref="InvalidOperationException">The journal is not attached to a cluster.</exception>
     public byte[] ToBytes(string title, SimulationFailure? failure = null)
     {

@@ -115,6 +115,7 @@ internal static class NodeStateComparison
 
     private static string FormatValue(object value) => value switch
     {
+        TimeSpan span when span == TimeSpan.MaxValue => "infinite",
         TimeSpan span => TextFormat.Milliseconds(span),
         ReadOnlyMemory<byte> bytes => TextFormat.Invariant($"{bytes.Length} bytes"),
         NodeIds nodes => TextFormat.Nodes(nodes),

@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>A schedule: the events of a run in order. It can be replayed completely or in part.</summary>
+/// <summary>A schedule: the events of a simulation in order. It can be replayed completely or in part.</summary>
 /// <param name="Nodes">The nodes of the cluster.</param>
 /// <param name="ClockRates">For each node, the speed of its clock relative to virtual time.</param>
 /// <param name="Seed">The seed of the original run.</param>

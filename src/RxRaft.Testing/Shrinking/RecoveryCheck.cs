@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>Checks liveness: continues the run after a schedule without faults, and checks that the cluster recovers.</summary>
+/// <summary>Checks liveness: continues the simulation after a schedule without faults, and checks that the cluster recovers.</summary>
 /// <remarks>
 /// An event that is missing in a schedule does not happen. So a part of a schedule would nearly always stop all progress by itself.
 /// Therefore the schedule contains only the faults, and the check covers what follows: every node runs, messages take one
@@ -8,7 +8,7 @@ namespace RxRaft.Testing;
 /// </remarks>
 internal sealed class RecoveryCheck(TimeSpan timeout) : RunCheck
 {
-    private const ulong RequestNumber = ulong.MaxValue;                       // the clients of a run never reach this number
+    private const ulong RequestNumber = ulong.MaxValue;                       // the clients of a simulation never reach this number
     private const int SnapshotSize = 100;
     private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(1);
 

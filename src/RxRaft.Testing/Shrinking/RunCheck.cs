@@ -24,7 +24,7 @@ internal abstract class RunCheck
     /// </param>
     public static RunCheck ForLinearizability<TState>(Workload<TState> definition) => new ClientHistoryCheck<TState>(definition);
 
-    /// <summary>Returns the failure of a completed schedule, if any. The check can continue the run.</summary>
+    /// <summary>Returns the failure of a completed schedule, if any. The check can continue the simulation.</summary>
     internal abstract Option<SimulationFailure> FindFailure(ScheduleRunner runner);
 
     private sealed class NoFinalCheck : RunCheck

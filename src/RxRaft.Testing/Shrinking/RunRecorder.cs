@@ -20,7 +20,7 @@ internal sealed class RunRecorder
     private bool isAlgorithmWrapped;
     private bool hasMissedStep;
 
-    /// <summary>The run so far.</summary>
+    /// <summary>The simulation so far.</summary>
     /// <exception cref="InvalidOperationException">
     /// The recorder is not attached to a cluster, or the cluster does not use the algorithm that <see cref="WrapAlgorithm"/> returned.
     /// </exception>

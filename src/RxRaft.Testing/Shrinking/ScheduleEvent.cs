@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>An event at one node in a <see cref="RecordedRun"/>. The events and the algorithm together determine the run.</summary>
+/// <summary>An event at one node in a <see cref="RecordedRun"/>. The events and the algorithm together determine the simulation.</summary>
 /// <remarks>
 /// An event that is missing in a schedule does not happen: a message without its delivery is lost, the node misses a deadline
 /// without its tick, and a write without its completion stays pending.

@@ -85,8 +85,8 @@ internal sealed class ScheduleRunner : IClusterView
     }
 
     /// <summary>Replays events until the first violation, or until the end, where the final check runs.</summary>
-    /// <param name="schedule">The recorded run that the events belong to.</param>
-    /// <param name="scheduleEvents">The events to apply: all events of the run, or a part of them.</param>
+    /// <param name="schedule">The recorded simulation that the events belong to.</param>
+    /// <param name="scheduleEvents">The events to apply: all events of the simulation, or a part of them.</param>
     /// <param name="step">The algorithm.</param>
     /// <param name="additionalProperty">An additional property: returns its name if an event violates it.</param>
     /// <param name="finalCheck">The check at the end.</param>
@@ -122,7 +122,7 @@ internal sealed class ScheduleRunner : IClusterView
     }
 
     /// <summary>Returns whether the node had started before in the original run, and has lost its storage since.</summary>
-    /// <remarks>The part of the run that is replayed need not contain the earlier start.</remarks>
+    /// <remarks>The part of the simulation that is replayed need not contain the earlier start.</remarks>
     private bool IsRestartWithLostStorage(ScheduleEvent.NodeStart start)
     {
         var first = schedule.FirstStarts[start.Node];

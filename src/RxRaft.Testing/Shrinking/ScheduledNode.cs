@@ -42,7 +42,7 @@ internal sealed class ScheduledNode(
 
     public bool HoldsLease => IsRunning && state!.LeaseEnd.Exists(end => end > Clock);
 
-    /// <summary>Gives the node the storage of a bootstrapped cluster, because a part of a run may lack its first start.</summary>
+    /// <summary>Gives the node the storage of a bootstrapped cluster, because a part of a simulation may lack its first start.</summary>
     public void KeepBootstrapOf(ScheduleEvent.NodeStart firstStart)
     {
         if (firstStart.PreparedState.Case is PersistentState { Metadata: not null } prepared) ReplaceStorage(prepared);

@@ -43,7 +43,7 @@ internal sealed class Shrinker(Func<Func<NodeState, Input, Transition>> algorith
             return HasSameFailure(partResult) ? RemoveSkippedEvents(part, partResult) : None;
         }
 
-        // Skipped events still advance the time. Without them the run can be different, so it must be tested again.
+        // Skipped events still advance the time. Without them the simulation can be different, so it must be tested again.
         ScheduleEvent[] RemoveSkippedEvents(ScheduleEvent[] part, ScheduleResult partResult) =>
             partResult.AppliedEvents.Length < part.Length && HasSameFailure(RunPart(partResult.AppliedEvents))
                 ? partResult.AppliedEvents

@@ -3,7 +3,7 @@ namespace RxRaft.Testing;
 /// <summary>The state of a cluster that <see cref="ClusterProperties"/> reads besides the events.</summary>
 internal interface IClusterView
 {
-    /// <summary>The seed that reproduces this run.</summary>
+    /// <summary>The seed that reproduces this simulation.</summary>
     ulong Seed { get; }
 
     /// <summary>Simulated time since the cluster was created.</summary>

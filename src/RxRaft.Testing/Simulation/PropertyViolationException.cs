@@ -12,7 +12,7 @@ public sealed class PropertyViolationException : RaftException
     internal PropertyViolationException(string property, string detail, Exception? cause)
         : base($"{property} violated: {detail}", cause) => Property = property;
 
-    /// <summary>The name of the property, as in the Raft paper where it has one there.</summary>
+    /// <summary>The name of the property. A property that the Raft paper defines has the name from the paper.</summary>
     public string Property { get; }
 
     /// <summary>The simulated time of the violation.</summary>

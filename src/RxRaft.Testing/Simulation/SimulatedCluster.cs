@@ -8,13 +8,13 @@ using System.Threading.Tasks;
 namespace RxRaft.Testing;
 
 /// <summary>
-/// A whole cluster of real nodes in one process, with simulated network, storage and clocks that can fail.
+/// A deterministic simulation of a whole cluster: real nodes in one process, with a simulated network, storage and clocks that can fail.
 /// </summary>
 /// <remarks>
 /// On a virtual-time scheduler, such as <c>TestScheduler</c>, time passes only in <see cref="RunFor"/> and <see cref="RunUntil"/>, in
-/// <see cref="Await(Task, TimeSpan?)"/>, or when the test advances the scheduler.
-/// Everything runs on the calling thread, and the same seed gives the same run in every process.
-/// On a real-time scheduler the cluster runs by itself; use it only on the thread of that scheduler.
+/// <see cref="Await(Task, TimeSpan?)"/>, or when the test advances the scheduler. Everything runs on the calling thread, and the same seed
+/// gives the same simulation in every process. On a real-time scheduler the cluster runs by itself; use it only on the thread of that
+/// scheduler.
 /// </remarks>
 public sealed class SimulatedCluster : IDisposable, IClusterView
 {
@@ -60,7 +60,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         if (options.SkipIdleTime && VirtualTime.IsVirtual(scheduler)) Idle.Start();
     }
 
-    /// <summary>The seed that reproduces this run.</summary>
+    /// <summary>The seed that reproduces this simulation.</summary>
     public ulong Seed => options.Seed;
 
     /// <summary>Simulated time since the cluster was created. The nodes' own clocks run faster or slower.</summary>
@@ -70,7 +70,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <remarks>It follows the scheduler. If the scheduler begins in the year 1, this clock begins on 2025-01-01 at midnight UTC.</remarks>
     public DateTimeOffset WallClock => scheduler.Now + dateOffset + WallClockOffset;
 
-    /// <summary>The network between the nodes: cuts and restores links, and counts messages.</summary>
+    /// <summary>The network between the nodes. Use it to create and heal network partitions, and to count messages.</summary>
     public SimulatedNetwork Network { get; }
 
     /// <summary>All nodes, running or not, in the order of their ids: the members and the new members of the options.</summary>
@@ -91,9 +91,9 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     /// <summary><see cref="Leader"/> with its term: the current value and every change, through all crashes and restarts.</summary>
     /// <remarks>
-    /// Without a leader, the term is that of the last one, and 0 before the first election. A value is published within the step or the
-    /// crash that causes it, so an observer of a <c>TestScheduler</c> records its exact time. Completes when the cluster is disposed.
-    /// A leader that is cut off or paused counts until it steps down or another one is elected, although its lease may have ended.
+    /// Without a leader, the term is the last leader's term, and 0 before the first election. A value is published within the step or the
+    /// crash that causes it, so an observer of a <c>TestScheduler</c> records its exact time. Completes when the cluster is disposed. A
+    /// leader that is isolated or paused counts until it steps down or another one is elected, although its lease may have ended.
     /// </remarks>
     public IObservable<Leadership> LeaderChanges =>
         events.Select(_ => Unit.Default).Merge(Observable.Return(Unit.Default)).Select(_ => GetLeadership()).DistinctUntilChanged();
@@ -112,7 +112,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public RaftNode this[NodeId node] =>
         nodesById[node].Node ?? throw new InvalidOperationException($"{node} is not running");
 
-    /// <summary>Returns the client of a state machine at a running node. It ends when that node stops.</summary>
+    /// <summary>Returns the client of a state machine at a running node. The client stops working when that node stops.</summary>
     /// <exception cref="InvalidOperationException">The node is not running, or has no state machine with this state.</exception>
     public IRaftClient<TState> GetClient<TState>(NodeId node) => this[node].GetClient<TState>();
 
@@ -193,7 +193,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <summary>Starts a node that is not running, for the first time or again, from its durable state.</summary>
     public void Restart(NodeId node) => Disturb(node).Start(Hosts);
 
-    /// <summary>Cuts the power of a running node's machine. The node loses everything that is not durable, and is silent.</summary>
+    /// <summary>Turns off the power of a running node's machine. The node loses everything that is not durable, and is silent.</summary>
     public void PowerOff(NodeId node)
     {
         Hosts?.Settle();
@@ -226,13 +226,15 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     /// <summary>Freezes the state machine of a running node, like a command that hangs. The node still votes and replicates.</summary>
     /// <param name="node">The node.</param>
-    /// <param name="duration">On the node's clock. It replaces an earlier one, so zero ends a freeze. A restart ends it, too.</param>
+    /// <param name="duration">
+    /// The duration on the node's clock. It replaces the duration of an earlier call, so zero ends a freeze. A restart also ends it.
+    /// </param>
     /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public void FreezeStateMachine(NodeId node, TimeSpan duration) => nodesById[node].FreezeStateMachine(duration);
 
     /// <summary>Lets each command take virtual time at a node, running or not, so that commands can queue up.</summary>
     /// <param name="node">The node. All its state machines share the time, as they share a thread.</param>
-    /// <param name="timePerCommand">On the node's clock. By default zero.</param>
+    /// <param name="timePerCommand">The time that each command takes on the node's clock. By default zero.</param>
     /// <exception cref="ArgumentOutOfRangeException">The time is negative.</exception>
     public void SlowDownStateMachine(NodeId node, TimeSpan timePerCommand)
     {
@@ -249,9 +251,11 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public void Suspend(NodeId node, TimeSpan duration, bool stopsClock = false) => Disturb(node).Suspend(duration, stopsClock);
 
-    /// <summary>Sets a node's wall clock, also for its later starts. A running node notices that within a quarter of a second.</summary>
+    /// <summary>
+    /// Sets a node's wall clock, also for its later starts. A running node notices the change within a quarter of a second.
+    /// </summary>
     /// <param name="node">The node.</param>
-    /// <param name="offset">By how much it is ahead of <see cref="WallClock"/>; negative if it is behind. By default 0.</param>
+    /// <param name="offset">How far the node's clock is ahead of <see cref="WallClock"/>; negative if it is behind. By default 0.</param>
     public void SetWallClockOffset(NodeId node, TimeSpan offset)
     {
         if (offset < Disturb(node).WallClockOffset) Hosts?.OnWallClockSetBack();
@@ -259,7 +263,8 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     }
 
     /// <summary>
-    /// Fills or frees the disk of a node, running or not. With low space some snapshots do not fit, with exhausted space none.
+    /// Fills or frees the disk of a node, whether it is running or not. With low space, some snapshots do not fit. With exhausted space, no
+    /// snapshot fits.
     /// </summary>
     /// <exception cref="InvalidOperationException"><see cref="StorageFaults.CanFillUp"/> is not set.</exception>
     public void SetDiskSpace(NodeId node, DiskSpace space)

@@ -4,6 +4,10 @@ using System.Linq;
 namespace RxRaft.Testing;
 
 /// <summary>Options of a <see cref="SimulatedCluster"/>.</summary>
+/// <remarks>
+/// Simulated nodes without services differ from real nodes in two defaults. They have the short election timeouts of the Raft paper (see
+/// <see cref="Protocol"/>), and their requests have no timeout.
+/// </remarks>
 public sealed record SimulatedClusterOptions
 {
     /// <summary>The initial members. By default five voters, S1 to S5.</summary>
@@ -25,8 +29,8 @@ public sealed record SimulatedClusterOptions
     public ProtocolOptions Protocol { get; init; } = ProtocolOptions.Paper;
 
     /// <summary>
-    /// Changes <see cref="Protocol"/> for single nodes, for example to simulate a change of settings node by node. By default
-    /// all nodes have the same.
+    /// Changes <see cref="Protocol"/> for single nodes, for example to simulate a change of settings node by node. By default all nodes
+    /// have the same settings.
     /// </summary>
     public Func<NodeId, ProtocolOptions, ProtocolOptions> CustomizeProtocol { get; init; } = (_, settings) => settings;
 
@@ -47,8 +51,8 @@ public sealed record SimulatedClusterOptions
     /// true. Turn it off to see or count every message of a long test. It has no effect on a real-time scheduler.
     /// </summary>
     /// <remarks>
-    /// A cluster is idle after 75 s without calls, commands and faults, if all running processes reach its leader. The next call,
-    /// fault or deadline ends that. All clocks of the application continue meanwhile, and its timers fire as they would otherwise.
+    /// A cluster is idle after 75 s without calls, commands and faults, if all running processes reach its leader. The next call, fault or
+    /// deadline ends the idle time. All clocks of the application continue meanwhile, and its timers fire as they would otherwise.
     /// </remarks>
     public bool SkipIdleTime { get; init; } = true;
 
@@ -69,6 +73,10 @@ public sealed record SimulatedClusterOptions
     /// Whether a state machine that is not deterministic violates <see cref="SimulationFailure.Determinism"/>. By default true. The
     /// check calls <c>Apply</c> several times for a command, so turn it off for a test double that counts calls or fails on purpose.
     /// </summary>
+    /// <remarks>
+    /// All simulated nodes share one process, so the check cannot find what differs only between processes, such as
+    /// <c>string.GetHashCode()</c> or the time zone. If the state is large, only some commands are checked.
+    /// </remarks>
     public bool CheckDeterminism { get; init; } = true;
 
     /// <summary>Changes the options of a node at each start, for tests of the runtime.</summary>
@@ -83,7 +91,9 @@ public sealed record SimulatedClusterOptions
     internal Func<SimulatedCluster, INodeHosts>? CreateHosts { get; init; }
 
     /// <summary>Returns these options with one more state machine on every node. <c>GetClient</c> of the cluster reaches it.</summary>
-    /// <exception cref="ArgumentException">It is null, its name is invalid, or another has the same name or type of state.</exception>
+    /// <exception cref="ArgumentException">
+    /// The state machine is null, its name is invalid, or another one has the same name or type of state.
+    /// </exception>
     public SimulatedClusterOptions WithStateMachine(RaftStateMachine stateMachine) =>
         this with { StateMachines = DefinitionCheck.ToCheckedList([.. StateMachines, stateMachine]) };
 

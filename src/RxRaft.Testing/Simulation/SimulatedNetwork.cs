@@ -18,7 +18,7 @@ public sealed class SimulatedNetwork
     private readonly Dictionary<NodeId, Subject<Input.Receive>> inboxes;
     private readonly Dictionary<NodeId, Subject<SimulationEvent.Delivered>> deliveries;
     private readonly Map<Ascending<NodeId>, NodeId, Subject<NodeId>> refusals, busyLinks;
-    private ImmutableHashSet<(NodeId From, NodeId To)> cutLinks = [];
+    private ImmutableHashSet<(NodeId From, NodeId To)> blockedLinks = [];
     private NodeIds isolatedNodes = [];
     private ImmutableSortedSet<string> isolatedClients = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
     private readonly Dictionary<(NodeId From, NodeId To), TimeSpan> lastArrivals = [];
@@ -55,24 +55,24 @@ public sealed class SimulatedNetwork
 
     /// <summary>Returns whether messages pass from one node to another at the moment.</summary>
     public bool IsLinkUp(NodeId from, NodeId to) =>
-        (cutLinks.IsEmpty && isolatedNodes.IsEmpty) || (!cutLinks.Contains((from, to)) && !IsIsolated(from) && !IsIsolated(to));
+        (blockedLinks.IsEmpty && isolatedNodes.IsEmpty) || (!blockedLinks.Contains((from, to)) && !IsIsolated(from) && !IsIsolated(to));
 
     /// <summary>Returns whether a node is isolated by <see cref="IsolateNode"/>.</summary>
     public bool IsIsolated(NodeId node) => isolatedNodes.Contains(node);
 
-    /// <summary>Cuts one direction of a link. Messages in flight are lost too.</summary>
-    public void CutLink(NodeId from, NodeId to) =>
-        UpdateLinks(cutLinks.Add((from, to)), isolatedNodes, $"link from {from} to {to} cut");
+    /// <summary>Blocks one direction of a link, which creates a one-way network partition. Messages in flight are lost too.</summary>
+    public void BlockLink(NodeId from, NodeId to) =>
+        UpdateLinks(blockedLinks.Add((from, to)), isolatedNodes, $"link from {from} to {to} blocked");
 
     /// <summary>Restores one direction of a link. No message passes while either node is isolated.</summary>
     public void HealLink(NodeId from, NodeId to) =>
-        UpdateLinks(cutLinks.Remove((from, to)), isolatedNodes, $"link from {from} to {to} restored");
+        UpdateLinks(blockedLinks.Remove((from, to)), isolatedNodes, $"link from {from} to {to} restored");
 
     /// <summary>Isolates a node from all others and from all clients, in both directions. Messages in flight are lost too.</summary>
-    public void IsolateNode(NodeId node) => UpdateLinks(cutLinks, isolatedNodes.TryAdd(node), $"{node} isolated");
+    public void IsolateNode(NodeId node) => UpdateLinks(blockedLinks, isolatedNodes.TryAdd(node), $"{node} isolated");
 
-    /// <summary>Ends the isolation of a node. Links that were cut by <see cref="CutLink"/> stay cut.</summary>
-    public void ReconnectNode(NodeId node) => UpdateLinks(cutLinks, isolatedNodes.Remove(node), $"{node} reconnected");
+    /// <summary>Ends the isolation of a node. Links that were blocked by <see cref="BlockLink"/> stay blocked.</summary>
+    public void ReconnectNode(NodeId node) => UpdateLinks(blockedLinks, isolatedNodes.Remove(node), $"{node} reconnected");
 
     /// <summary>Restores all links and ends the isolation of all nodes and clients.</summary>
     public void HealAll()
@@ -82,8 +82,10 @@ public sealed class SimulatedNetwork
     }
 
     /// <summary>Ends the connection from one node to another and refuses a new one, as an ended process or a proxy does.</summary>
-    /// <param name="from">Gets <see cref="Input.ConnectionRefused"/>, after the messages that are in flight to it in order.</param>
-    /// <param name="to">May be running. Its messages still pass, unless the link is cut, too.</param>
+    /// <param name="from">
+    /// The node that gets <see cref="Input.ConnectionRefused"/>, after the messages that are in flight to it in order.
+    /// </param>
+    /// <param name="to">The node that refuses. It may be running. Its messages still pass, unless the link is also blocked.</param>
     public void RefuseConnection(NodeId from, NodeId to)
     {
         var latency = random.NextBetween(Faults.MinLatency, Faults.MaxLatency);
@@ -116,9 +118,9 @@ public sealed class SimulatedNetwork
 
     private void UpdateLinks(ImmutableHashSet<(NodeId, NodeId)> links, NodeIds nodes, string description)
     {
-        if (links.SetEquals(cutLinks) && nodes.Equals(isolatedNodes)) return;
+        if (links.SetEquals(blockedLinks) && nodes.Equals(isolatedNodes)) return;
 
-        (cutLinks, isolatedNodes) = (links, nodes);
+        (blockedLinks, isolatedNodes) = (links, nodes);
         PublishChange(description);
     }
 
@@ -136,7 +138,7 @@ public sealed class SimulatedNetwork
         var dice = GetRandom(message);
         var isLost = dice.NextBool(Faults.LossProbability);
         var isDuplicated = dice.NextBool(Faults.DuplicationProbability);
-        if (!IsLinkUp(from, to)) DropMessage(from, to, message, LossCause.LinkCut);
+        if (!IsLinkUp(from, to)) DropMessage(from, to, message, LossCause.LinkBlocked);
         else if (isLost) DropMessage(from, to, message, LossCause.RandomLoss);
         else
         {
@@ -165,7 +167,7 @@ public sealed class SimulatedNetwork
 
     private void DeliverOrDrop(NodeId from, NodeId to, RaftMessage message)
     {
-        if (!IsLinkUp(from, to)) DropMessage(from, to, message, LossCause.LinkCut);
+        if (!IsLinkUp(from, to)) DropMessage(from, to, message, LossCause.LinkBlocked);
         else if (!inboxes[to].HasObservers) DropMessage(from, to, message, LossCause.NodeDown);
         else
         {

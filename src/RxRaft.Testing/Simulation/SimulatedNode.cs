@@ -301,7 +301,7 @@ internal sealed class SimulatedNode
         cluster.PublishEvent(new SimulationEvent.Halted(cluster.Now, id, cause));
     }
 
-    /// <summary>One run of the node, from a start to the next stop.</summary>
+    /// <summary>One execution of the node, from a start to the next stop.</summary>
     private sealed class NodeRun(ulong? seed)
     {
         public ulong? Seed => seed;

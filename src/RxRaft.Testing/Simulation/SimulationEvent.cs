@@ -109,14 +109,14 @@ public abstract record SimulationEvent
     {
         internal ClientChanged(TimeSpan at, string client, string description) : base(at) => (Client, Description) = (client, description);
 
-        /// <summary>Its name.</summary>
+        /// <summary>The name of the client.</summary>
         public string Client { get; init; }
 
         /// <summary>What happened, in English.</summary>
         public string Description { get; init; }
     }
 
-    /// <summary>Links were cut or restored.</summary>
+    /// <summary>Links were blocked or restored.</summary>
     public sealed record LinksChanged : SimulationEvent
     {
         internal LinksChanged(TimeSpan at, string description) : base(at) => Description = description;

@@ -2,7 +2,7 @@ using System.Linq;
 
 namespace RxRaft.Testing;
 
-/// <summary>The failure of a simulated run.</summary>
+/// <summary>The failure of a simulation.</summary>
 public sealed record SimulationFailure
 {
     internal SimulationFailure(string property, string detail) => (Property, Kind, Detail) = (property, property, detail);
@@ -21,7 +21,10 @@ public sealed record SimulationFailure
     /// <summary>The property that the results of all clients can be explained by one order of their commands.</summary>
     public const string Linearizability = "Linearizability";
 
-    /// <summary>The applied commands of a stream (<c>ProposeInOrder</c>) are not its first ones, in their order, each once.</summary>
+    /// <summary>
+    /// The property that the applied commands of a stream (<c>ProposeInOrder</c>) are a prefix of the stream: in order, and each applied
+    /// once.
+    /// </summary>
     public const string CommandOrder = "Command Order";
 
     /// <summary>The property that a request ends in time, with an outcome that is true, and is applied at most once.</summary>
@@ -45,7 +48,7 @@ public sealed record SimulationFailure
     /// </summary>
     public string Kind { get; init; }
 
-    /// <summary>Creates the failure for an exception that ended a run.</summary>
+    /// <summary>Creates the failure for an exception that ended a simulation.</summary>
     internal static SimulationFailure FromException(Exception failure) => failure switch
     {
         PropertyViolationException violation => FromException(violation),

@@ -98,7 +98,7 @@ public static class Transcript
     private static string Describe(LossCause cause) => cause switch
     {
         LossCause.RandomLoss => "random loss",
-        LossCause.LinkCut => "link cut",
+        LossCause.LinkBlocked => "link blocked",
         LossCause.NodeDown => "node not running",
         _ => throw Unreachable.Case(cause),
     };

@@ -6,13 +6,13 @@ using System.Reactive.Linq;
 namespace RxRaft.Testing;
 
 /// <summary>
-/// Tests one run of a cluster with a crash at every possible point: between any two effects of every step, and in every
-/// write. The run has elections, replication, snapshots, membership changes and a leadership transfer.
+/// Tests a simulated cluster with a crash at every possible point: between any two effects of every step, and in every write. The
+/// simulation has elections, replication, snapshots, membership changes and a leadership transfer.
 /// </summary>
 /// <param name="workload">The state machine and the commands of its clients.</param>
 /// <remarks>
-/// <see cref="FindCrashPoints"/> lists the points. <see cref="Run"/> repeats the run up to one of them, crashes the node there
-/// and restarts it. All safety properties must hold, no acknowledged command may be lost, and the cluster must recover.
+/// <see cref="FindCrashPoints"/> lists the points. <see cref="Run"/> repeats the simulation up to one of them, crashes the node there and
+/// restarts it. All safety properties must hold, no acknowledged command may be lost, and the cluster must recover.
 /// </remarks>
 public sealed class CrashPointTest<TState>(Workload<TState> workload)
 {
@@ -28,8 +28,8 @@ public sealed class CrashPointTest<TState>(Workload<TState> workload)
     };
 
     /// <summary>
-    /// Creates the algorithm of each run. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to see
-    /// whether the test detects it.
+    /// Creates the algorithm of each simulation. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to see whether the
+    /// test detects it.
     /// </summary>
     [Experimental("RXRAFT001")]
     public Func<Func<NodeState, Input, Transition>> AlgorithmFactory { get; init; } = () => Raft.Step;
@@ -38,13 +38,13 @@ public sealed class CrashPointTest<TState>(Workload<TState> workload)
     public int ClientCount { get; init; } = 2;
 
     /// <summary>
-    /// The duration of the run. By default 1.3 s. A new member is added at 0.5 s, the leadership is transferred at 0.8 s, and a
+    /// The duration of the simulation. By default 1.3 s. A new member is added at 0.5 s, the leadership is transferred at 0.8 s, and a
     /// member is removed at 1.0 s.
     /// </summary>
     public TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(1.3);
 
-    /// <summary>Returns all crash points of a run, in their order.</summary>
-    /// <param name="seed">The seed of the run.</param>
+    /// <summary>Returns all crash points of a simulation, in their order.</summary>
+    /// <param name="seed">The seed of the simulation.</param>
     /// <exception cref="PropertyViolationException">
     /// A safety property did not hold even without a crash. <see cref="Run"/> without a crash point returns the details.
     /// </exception>
@@ -66,10 +66,10 @@ public sealed class CrashPointTest<TState>(Workload<TState> workload)
     }
 
     /// <summary>Runs the cluster with a crash at one point. The result is the same in every process.</summary>
-    /// <param name="seed">The seed of the run.</param>
+    /// <param name="seed">The seed of the simulation.</param>
     /// <param name="point">
-    /// One of the <see cref="FindCrashPoints"/> of this seed; <c>default</c> for a run without a crash. The test fails if no
-    /// node reaches the point.
+    /// One of the <see cref="FindCrashPoints"/> of this seed; <c>default</c> for a simulation without a crash. The test fails if no node
+    /// reaches the point.
     /// </param>
     /// <param name="onCreated">Receives the cluster before it starts, for example to subscribe to its events.</param>
     public SimulationResult Run(ulong seed, CrashPoint point, Action<SimulatedCluster>? onCreated = null)

@@ -6,7 +6,7 @@ using System.Reactive.Linq;
 
 namespace RxRaft.Testing;
 
-/// <summary>Runs subscribers of the feed that move between the nodes, and checks their items against what the nodes have applied.</summary>
+/// <summary>Runs change feed subscribers that move between the nodes, and checks their items against what the nodes applied.</summary>
 /// <remarks>
 /// A subscriber leaves its node at any moment, also between two commands that were applied together, and stays away for a while. Sometimes
 /// it returns without a position, or with one that imitates a position from before a restore of the cluster.
@@ -46,7 +46,7 @@ internal sealed class FeedCheck<TState>
     public void RequireCatchUp(TimeSpan limit)
     {
         foreach (var subscriber in subscribers) subscriber.Settle();
-        nodes.ExpectWithin(_ => subscribers.All(subscriber => subscriber.IsCaughtUp), limit, "mark of the feed after the last fault");
+        nodes.ExpectWithin(_ => subscribers.All(subscriber => subscriber.IsCaughtUp), limit, "change feed progress after the last fault");
     }
 
     private IEnumerable<LogIndex> FindApplied(LogIndex after, LogIndex last)
@@ -155,6 +155,6 @@ internal sealed class FeedCheck<TState>
         }
 
         private void Fail(string detail) => check.Failure |= new SimulationFailure(
-            Property, $"the feed of {node} {detail}, at {Transcript.FormatTime(check.Cluster.Now)}");
+            Property, $"the change feed of {node} {detail}, at {Transcript.FormatTime(check.Cluster.Now)}");
     }
 }

@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>What a run of a workload must show after its last fault.</summary>
+/// <summary>What a simulation of a workload must show after its last fault.</summary>
 internal static class FinalChecks
 {
     /// <summary>

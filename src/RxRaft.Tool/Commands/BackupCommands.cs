@@ -9,12 +9,12 @@ internal static class BackupCommands
     {
         var file = new Argument<string>("file") { Description = "The file to create. It appears only when it is complete and checked." };
         var data = CommandExtensions.CreateDataOption();
-        var stale = new Option<bool>("--stale") { Description = "Work without a leader: take the latest log among the nodes." };
+        var stale = new Option<bool>("--stale") { Description = "Do not require a leader: use the node with the latest log." };
         var force = new Option<bool>("--force") { Description = "Replace an existing file." };
         var keep = new Option<ulong?>("--keep")
         {
             HelpName = "count",
-            Description = "Take the argument as a directory. Name the file by the date, and keep only this number of such files.",
+            Description = "Treat the argument as a directory, name the backup by its date, and keep only this many backups there.",
             CustomParser = CommandExtensions.ParseNumber,
         };
         return new Command("backup", "Save the state of the cluster in one file.") { file, stale, force, keep, data }

@@ -15,9 +15,9 @@ internal static class CertsCommand
         var nodes = new Option<string[]>("--node-ids") { Description = "The nodes to add or renew, such as 1,2,3." };
         var shared = new Option<bool>("--shared") { Description = "Give all these nodes one certificate, as a StatefulSet needs." };
         var clients = new Option<string[]>("--clients") { Description = "The clients and operators to add or renew, such as shop,ada." };
-        var folder = new Option<string>("--out") { Description = "The directory. An authority in it is used again.", Required = true };
-        var days = new Option<ulong?>("--days") { Description = $"The lifetime. Default: {DefaultDays}.", CustomParser = ParseNumber };
-        return new Command("certs", "Create an authority, and certificates.") { cluster, nodes, shared, clients, folder, days }
+        var folder = new Option<string>("--out") { Description = "The directory. An existing CA in it is reused.", Required = true };
+        var days = new Option<ulong?>("--days") { Description = $"Days of validity. Default: {DefaultDays}.", CustomParser = ParseNumber };
+        return new Command("certs", "Create a CA and TLS certificates.") { cluster, nodes, shared, clients, folder, days }
             .WithAction((input, output, _) =>
             {
                 var ids = SplitValues(input.GetValue(nodes)).Select(ParseId).Distinct();

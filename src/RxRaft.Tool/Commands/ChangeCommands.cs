@@ -16,7 +16,7 @@ internal static class ChangeCommands
     {
         var node = CreateNodeArgument();
         var address = CreateAddressArgument();
-        var learner = new Option<bool>("--learner") { Description = "The node receives the log, but counts in no quorum." };
+        var learner = new Option<bool>("--learner") { Description = "The node receives the log, but does not vote." };
         return new Command("add", "Add a running node, and wait until it has caught up.") { node, address, learner }
             .WithChange(async (input, client, output, cancellationToken) =>
             {
@@ -30,7 +30,7 @@ internal static class ChangeCommands
     public static Command CreateRemove()
     {
         var node = CreateNodeArgument();
-        return new Command("remove", "Remove a member, running or dead.") { node }
+        return new Command("remove", "Remove a member, whether it is running or not.") { node }
             .WithChange(async (input, client, output, cancellationToken) =>
             {
                 var id = ParseId(input.GetRequiredValue(node));
@@ -43,7 +43,7 @@ internal static class ChangeCommands
     {
         var node = CreateNodeArgument();
         var address = CreateAddressArgument();
-        var with = new Option<string>("--with") { HelpName = "node", Description = "The id of the new node, if it has another one." };
+        var with = new Option<string>("--with") { HelpName = "node", Description = "The id of the new node, if it differs." };
         return new Command("replace", "Replace a voter by a running node with an empty directory. Can be repeated.") { node, address, with }
             .WithChange(async (input, client, output, cancellationToken) =>
             {
@@ -107,7 +107,7 @@ internal static class ChangeCommands
 
     public static Command CreateAdmit()
     {
-        var seconds = new Argument<int>("seconds") { Description = "For how long: at most 3600; 0 ends it." };
+        var seconds = new Argument<int>("seconds") { Description = "The duration, at most 3600. 0 restores the limit." };
         seconds.DefaultValueFactory = _ => 300;
         return new Command("admit", "Accept all commands for a while although the state is full, to remove data.") { seconds }
             .WithChange(async (input, client, output, cancellationToken) =>

@@ -28,7 +28,7 @@ internal static class DataCommands
     {
         var machine = new Argument<string>("state-machine") { Description = "Such as locks or workers." };
         var lease = new Argument<string>("lease") { Description = "From the column LEASE of rxraft tables." };
-        const string Description = "Revoke one lock, or the lease of a process. One with a singleton service may exit.";
+        const string Description = "Revoke one lock, or the lease of a process. A process with a singleton service may then exit.";
         return new Command("revoke", Description) { machine, lease }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {

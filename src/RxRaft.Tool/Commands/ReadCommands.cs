@@ -15,7 +15,7 @@ internal static class ReadCommands
 
     public static Command CreateQuery()
     {
-        var name = new Argument<string>("name") { Description = "A query among the public static members of the state machine." };
+        var name = new Argument<string>("name") { Description = "The name of a public static query of the state machine." };
         var argument = DataCommands.CreateOptional("argument", "A text, a number or JSON, if the query has an argument.");
         var (machine, follow) = (CreateStateMachineOption(), CreateFollowOption("Keep running, and print each change of the result."));
         return new Command("query", "Run a named query, and print its result as JSON.") { name, argument, machine, follow }
@@ -44,7 +44,7 @@ internal static class ReadCommands
         var last = new Option<ulong?>("--last")
         {
             HelpName = "count",
-            Description = "Begin with this many of the latest commands. By default all that the node retains.",
+            Description = "Begin with this many of the latest commands. Default: all commands that the node retains.",
             CustomParser = ParseNumber,
         };
         const string Description = "Print the recent commands of a running cluster, each with its index, time and result.";

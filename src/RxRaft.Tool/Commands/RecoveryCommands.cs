@@ -11,8 +11,8 @@ internal static class RecoveryCommands
         var file = new Argument<string>("file") { Description = "A backup." };
         var data = CreateDataOption("The empty data directory of one node.", isRequired: true);
         var node = new Option<string>("--node") { HelpName = "id", Description = "The id of that node.", Required = true };
-        var cluster = new Option<string>("--cluster") { HelpName = "name", Description = "A new name. Default: that in the backup." };
-        var addresses = CreateAddressOption("Where another node could still run, if the backup does not say.");
+        var cluster = new Option<string>("--cluster") { HelpName = "name", Description = "A new name. Default: as in the backup." };
+        var addresses = CreateAddressOption("An address at which another node may still run, if the backup does not have it.");
         var noProbe = new Option<bool>("--no-probe") { Description = "Restore although something answers at the address of a node." };
         return new Command("restore", "Create a new cluster from a backup. Stop all nodes first, and run it for ONE node only.")
         {
@@ -47,7 +47,7 @@ internal static class RecoveryCommands
             HelpName = "id=term:index",
             Description = "A survivor on another machine, with the last entry that 'status --data' shows there.",
         };
-        var addresses = CreateAddressOption("Where another node could still run, if the log does not say.");
+        var addresses = CreateAddressOption("An address at which another node may still run, if the log does not have it.");
         var dryRun = new Option<bool>("--dry-run") { Description = "Make all checks, but change nothing." };
         return new Command("recover", "Create a new cluster from a survivor, after most disks were lost. Stop all nodes first.")
         {

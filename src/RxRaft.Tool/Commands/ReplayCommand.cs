@@ -7,12 +7,12 @@ internal static class ReplayCommand
 {
     public static Command Create()
     {
-        var journal = new Argument<string>("journal") { Description = "The directory of the option Journal, or one of its files." };
-        return new Command("replay", "Show step by step what a node has recorded, and check that this version does the same.")
+        var journal = new Argument<string>("journal") { Description = "The directory of a journal, or one of its files." };
+        return new Command("replay", "Show the journal of a node step by step, and check that this version does the same.")
         {
             journal,
             new Option<string>("--until") { HelpName = "step", Description = "Stop at this step, or at a time such as 1.5s." },
-            new Option<string>("--break-on") { HelpName = "reason", Description = "Show the state at the first ElectionWon, for example." },
+            new Option<string>("--break-on") { HelpName = "reason", Description = "Stop at a reason such as ElectionWon; show the state." },
             new Option<string[]>("--diff")
             {
                 HelpName = "step step",

@@ -39,7 +39,7 @@ internal static class SettingsCommands
         var replaced = new Option<string[]>("--replace")
         {
             HelpName = "section",
-            Description = "Empty this list or section first, and hide what files have in it.",
+            Description = "Empty this list or section first, and hide its values from configuration files.",
         };
         var expected = new Option<string[]>("--if") { HelpName = "key=value", Description = "Only if the key has this value." };
         var missing = new Option<string[]>("--if-missing") { HelpName = "key", Description = "Only if the key does not exist." };
@@ -83,7 +83,7 @@ internal static class SettingsCommands
             Arity = ArgumentArity.ZeroOrOne,
         };
         var force = CreateForce();
-        return new Command("undo", "Give the keys of one change their earlier values. That is a new change.") { revision, force }
+        return new Command("undo", "Restore the values from before one change, as a new change.") { revision, force }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();
@@ -104,7 +104,7 @@ internal static class SettingsCommands
     }
 
     private static Option<bool> CreateForce() =>
-        new("--force") { Description = "Keep the change even if a running process rejects it, and do not wait 2 s for that." };
+        new("--force") { Description = "Keep the change even if a running process rejects it, and do not wait 2 s for a rejection." };
 
     private static Task<Stored> UndoAsync(ClusterClient client, long revision, CancellationToken cancellationToken) =>
         client.ChangeAsync<Stored>(HttpMethod.Put, $"settings/undo/{revision}", body: null, cancellationToken);
@@ -130,7 +130,7 @@ internal static class SettingsCommands
         }
 
         throw new ToolException(ExitCode.Refused,
-            $"{subject} was undone, because a running process has rejected it: {problem}. Correct the value, or insist with --force");
+            $"{subject} was undone, because a running process has rejected it: {problem}. Correct the value, or keep it with --force");
     }
 
     private static async Task<Rejection?> WaitForRejectionAsync(ClusterClient client, long revision, CancellationToken cancellationToken)

@@ -44,7 +44,7 @@ internal sealed class ReplayPrinter(ReplayOptions options, Action<string, ulong,
     private void Print(ReplayEvent replayEvent) =>
         print(replayEvent.GetType().Name, replayEvent.Number, ReplayTranscript.GetLines(replayEvent));
 
-    /// <summary>Keeps the states for --diff. Step numbers restart with the node, so only its last run counts.</summary>
+    /// <summary>Keeps the states for --diff. Step numbers restart with the node, so only its last start counts.</summary>
     private void Record(ReplayEvent replayEvent)
     {
         hasDiverged |= replayEvent is ReplayEvent.Diverged;

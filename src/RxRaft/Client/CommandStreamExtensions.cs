@@ -30,9 +30,9 @@ public static class CommandStreamExtensions
     /// <para>
     /// No matter how the stream ends, even by unsubscribing, the applied commands are its first ones, without a gap. Up to 2,048 commands
     /// (1,024 at a remote client) or 4 MiB are in flight at a time. When the buffer is full too, <paramref name="commands"/> is blocked
-    /// in <c>OnNext</c> until there is room. Where it cannot wait, the stream fails after the commands that it has accepted: in virtual
-    /// time, in a browser, within the observer of the results, before a hosted node has started, with your own implementation of the
-    /// client, and when the observer of the results has not returned for a minute.
+    /// in <c>OnNext</c> until there is room. If the source cannot be blocked, the stream fails after the commands that it has accepted.
+    /// This is the case in virtual time, in a browser, within the observer of the results, before a hosted node has started, with your own
+    /// implementation of the client, and when the observer of the results has not returned for a minute.
     /// </para>
     /// <para>
     /// §6.3. The stream has a session of its own, in which the cluster applies a command only after the one before it. If the session
@@ -48,25 +48,25 @@ public static class CommandStreamExtensions
 
     /// <summary>
     /// Proposes the remaining commands of a named stream in their order, as <c>ProposeInOrder</c> does. Each command of the stream is
-    /// applied once, even if the stream runs again after a failure or in another process.
+    /// applied once, even if another attempt resumes the stream after a failure or in another process.
     /// </summary>
     /// <param name="client">Any node, or a remote client.</param>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
     /// <param name="getRemaining">
-    /// Gets the number of commands that earlier runs have applied, and returns the commands after those. Called once in each run. The
+    /// Gets the number of commands that earlier attempts have applied, and returns the remaining commands. Called once in each attempt. The
     /// commands are subscribed to on a new thread, or at once where a source cannot wait for room, as in virtual time.
     /// </param>
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
-    /// One result for each command of this run. Each subscription is a new run, so <c>Retry</c> is safe. Results that an earlier run has
-    /// not delivered are not repeated. It fails as <c>ProposeInOrder</c> does, and also if a later run has taken over, or the name is new
-    /// and <see cref="Limits.MaxNamedStreams"/> are in use.
+    /// One result for each command of this attempt. Each subscription is a new attempt, so <c>Retry</c> is safe. Results that an earlier
+    /// attempt has not delivered are not repeated. It fails as <c>ProposeInOrder</c> does, and also if a later attempt has taken over, or
+    /// if the name is new and the cluster has reached <see cref="Limits.MaxNamedStreams"/>.
     /// </returns>
     /// <exception cref="ArgumentException">An argument is null, the name is invalid, or the buffer size is not above 0.</exception>
     /// <remarks>
-    /// A run first ends the previous one, so that none of its commands is applied later, like a producer with a transactional id in Kafka.
-    /// A command for which the state machine throws is not counted: the next run begins with it. The count is part of snapshots and
-    /// backups, and is kept until <c>ForgetStreamAsync</c>.
+    /// An attempt first fences off the previous attempt, whose commands can then no longer be applied. A Kafka producer with a
+    /// transactional id does the same. A command for which the state machine throws is not counted: the next attempt begins with it. The
+    /// count is part of snapshots and backups, and is kept until <c>ForgetStreamAsync</c>.
     /// </remarks>
     public static IObservable<TResult> ProposeResumable<TState, TResult>(
         this IRaftClient<TState> client, string name, Func<long, IObservable<ICommand<TState, TResult>>> getRemaining,

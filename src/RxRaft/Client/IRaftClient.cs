@@ -9,12 +9,12 @@ namespace RxRaft;
 /// <remarks>
 /// <para>
 /// §6. It is the same at a node and at a remote client, so a service is written once. Inject it after <c>AddStateMachine</c>, or call
-/// <c>GetClient</c>. At a host's node, the first command or read starts the node, and observations and feeds wait for the start.
+/// <c>GetClient</c>. At a host's node, the first command or read starts the node, and live queries and change feeds wait for the start.
 /// </para>
 /// <para>
 /// The arguments and results of queries are always serialized. A node that serves clients accepts only the
-/// <see cref="RaftStateMachine.Queries"/>, also from its own process. For a remote client, each answer must fit into a frame, 4 MiB by
-/// default.
+/// <see cref="RaftStateMachine.Queries"/>, also from its own process. For a remote client, each answer must fit into a frame (one network
+/// message), which is at most 4 MiB by default.
 /// </para>
 /// </remarks>
 public interface IRaftClient<TState>
@@ -58,7 +58,7 @@ public interface IRaftClient<TState>
     /// the cluster may have forgotten the key ends with an unknown outcome.
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
-    /// <returns>The result of the first command with this key. If that one has failed, its failure is thrown again.</returns>
+    /// <returns>The result of the first command with this key. If that command has failed, its failure is thrown again.</returns>
     /// <exception cref="ArgumentException">
     /// The key is null or empty, contains half a surrogate pair, or was used for another type of command. Nothing was applied.
     /// </exception>
@@ -74,10 +74,11 @@ public interface IRaftClient<TState>
     /// </returns>
     /// <exception cref="ArgumentNullException">The command is null.</exception>
     /// <remarks>
-    /// §6.3. <c>Timeout</c> and <c>Retry</c> are safe. A new subscription joins the running request, or makes a new one if the last has
-    /// certainly had no effect. Unsubscribing does not withdraw the command. If it may have been applied, the request goes on until a whole
-    /// <c>RequestTimeout</c> has passed without a subscriber, or the cluster has dropped the session. If there is no answer by then, each
-    /// later subscription fails with <see cref="RequestFailure.Unknown"/>. So limit the retries. Repeated errors come 250 ms apart.
+    /// §6.3. <c>Timeout</c> and <c>Retry</c> are safe. A new subscription joins the running request, or makes a new request if the previous
+    /// one has certainly had no effect. Unsubscribing does not withdraw the command. If it may have been applied, the request goes on until
+    /// a whole <c>RequestTimeout</c> has passed without a subscriber, or the cluster has dropped the session. If there is no answer by
+    /// then, each later subscription fails with <see cref="RequestFailure.Unknown"/>. So limit the retries. Repeated errors come 250 ms
+    /// apart.
     /// </remarks>
     IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command);
 
@@ -109,16 +110,16 @@ public interface IRaftClient<TState>
 
     /// <summary>
     /// Proposes the remaining commands of a named stream in their order, as <c>ProposeInOrder</c> does. Each command of the stream is
-    /// applied once, even if the stream runs again after a failure or in another process.
+    /// applied once, even if another attempt resumes the stream after a failure or in another process.
     /// </summary>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
     /// <param name="getRemaining">
-    /// Gets the number of commands that earlier runs have applied, and returns the commands after those. Called once in each run, where
-    /// code after <c>await ProposeAsync</c> runs.
+    /// Gets the number of commands that earlier attempts have applied, and returns the remaining commands. Called once in each attempt,
+    /// where code after <c>await ProposeAsync</c> runs.
     /// </param>
     /// <returns>
-    /// One result for each command of this run. Each enumeration is a new run, with the rules of the overload for observables. It throws
-    /// an <see cref="OperationCanceledException"/> if it is cancelled.
+    /// One result for each command of this attempt. Each enumeration is a new attempt, with the rules of the overload for observables. It
+    /// throws an <see cref="OperationCanceledException"/> if it is cancelled.
     /// </returns>
     /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
     IAsyncEnumerable<TResult> ProposeResumable<TResult>(string name, Func<long, IAsyncEnumerable<ICommand<TState, TResult>>> getRemaining);
@@ -135,7 +136,7 @@ public interface IRaftClient<TState>
     /// <inheritdoc cref="Propose{TResult}(ICommand{TState, TResult})" path="/*[not(self::summary)]"/>
     IObservable<object?> Propose(ICommand<TState> command);
 
-    /// <summary>Returns an observable for a command with a key, whose type of result is not known here.</summary>
+    /// <summary>Returns an observable for a command with a key, whose result type is unknown at compile time.</summary>
     /// <inheritdoc cref="Propose{TResult}(ICommand{TState, TResult}, string)" path="/*[not(self::summary)]"/>
     IObservable<object?> Propose(ICommand<TState> command, string idempotencyKey);
 
@@ -147,11 +148,11 @@ public interface IRaftClient<TState>
     /// <inheritdoc cref="ProposeResumable{TResult}" path="/*[not(self::summary)]"/>
     IAsyncEnumerable<object?> ProposeResumable(string name, Func<long, IAsyncEnumerable<ICommand<TState>>> getRemaining);
 
-    /// <summary>Removes the name and the count of a stream, and ends its current run. A later run with this name begins at 0.</summary>
-    /// <param name="name">The name of a stream that will never run again. It may be unknown.</param>
-    /// <param name="cancellationToken">Ends the wait. The stream may still be forgotten, unless it runs again before.</param>
+    /// <summary>Removes the name and the count of a stream, and ends its current attempt. A later attempt begins at 0.</summary>
+    /// <param name="name">The name of a stream that will never be resumed. It may be unknown.</param>
+    /// <param name="cancellationToken">Ends the wait. The stream may still be forgotten, unless it is resumed first.</param>
     /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
-    /// <exception cref="RaftRequestException">The request has timed out, or was rejected, as when a run has begun meanwhile.</exception>
+    /// <exception cref="RaftRequestException">The request has timed out, or was rejected, as when a new attempt has begun.</exception>
     /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
     Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default);
 
@@ -195,64 +196,71 @@ public interface IRaftClient<TState>
     /// </remarks>
     Task<(LogIndex Index, TState State)> ReadStaleStateAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Observes the latest result of queries: the current value, and then changes. Each value comes from one state.</summary>
+    /// <summary>Observes a live query: its current result, and then each change. Each value comes from one state.</summary>
     /// <returns>
     /// A cold observable. It fails with a <see cref="RaftRequestException"/> if the query is rejected or a value cannot be read. It
     /// completes when the node or client is disposed, and fails with the reason when the node in this process halts.
     /// </returns>
     /// <exception cref="ArgumentException">The argument cannot be serialized, or at a node, <c>ChangedBy</c> has a wrong type.</exception>
     /// <remarks>
-    /// §6.4. The first value is read linearizably, without a time limit. So values never go back in time, also across fail-overs and
-    /// restarts, unless the cluster is restored. Of changes in quick succession only the last may arrive. Without a leader nothing arrives,
-    /// so silence does not prove that a value is still current. Observers run outside the node, one value at a time, and may block. One
-    /// that throws is unsubscribed. The node runs the query after each change of the state, once for all observers of the same argument,
-    /// unless <c>ChangedBy</c> excludes that change. A node accepts up to <see cref="Limits.MaxObservers"/> observers, and a view counts
-    /// once for each of its results. Repeated errors come 250 ms apart, so <c>Retry</c> needs no backoff of its own.
+    /// §6.4. The first value is read linearizably, without a time limit. So values never go back in time, also across failovers and
+    /// restarts, unless the cluster is restored. If several changes follow each other quickly, the observer may get only the last one.
+    /// Without a leader nothing arrives, so silence does not prove that a value is still current. Observers run outside the node, one value
+    /// at a time, and may block. One that throws is unsubscribed. The node runs the query after each change of the state, once for all
+    /// observers of the same argument, unless <c>ChangedBy</c> excludes that change. A node accepts up to <see cref="Limits.MaxObservers"/>
+    /// observers, and a view counts once for each of its results. Repeated errors come 250 ms apart, so <c>Retry</c> needs no backoff of
+    /// its own.
     /// </remarks>
     IRaftObservable<T> Observe<T>(IRaftView<TState, T> view);
 
-    /// <summary>Observes the feed: the state, and then every applied command with its result, in order, once and without a gap.</summary>
+    /// <summary>
+    /// Observes the change feed: the state, then every applied command with its result, in order, once and without a gap.
+    /// </summary>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
     /// <param name="allowReset">
-    /// With false, the feed fails instead of any reset but that first one, with <see cref="RejectionCause.ResetRequired"/>.
+    /// If false, the change feed fails with <see cref="RejectionCause.ResetRequired"/> instead of sending a reset. A subscription without a
+    /// position still gets its initial reset.
     /// </param>
     /// <returns>
     /// A cold observable, which completes when its client stops. It fails with a <see cref="RaftRequestException"/> if a node rejects
     /// the client or the filter, or if a state or a command cannot be read. A result that cannot be sent or read is marked as missing.
-    /// A new subscription fails with <see cref="RejectionCause.TooManySubscribers"/> if all connected nodes, or this process, lack room.
-    /// It also fails, with the reason, when the node in this process halts.
+    /// A new subscription fails with <see cref="RejectionCause.TooManySubscribers"/> if this process, or every connected node, has no
+    /// capacity for it. It also fails, with the reason, when the node in this process halts.
     /// </returns>
     /// <remarks>
     /// The position may come from any node; if the node that serves the feed is behind, the feed waits. Items arrive on threads of RxRaft,
     /// one at a time, and under load in batches. In virtual time they arrive at the instant of their step. An observer may block, and skips
     /// nothing until it is behind by <see cref="Limits.MaxFeedCommands"/> or <see cref="Limits.MaxFeedBytes"/>: it then gets a reset.
-    /// A remote subscription moves between the nodes, and waits while none can be reached. Its state may be larger than a frame.
+    /// A remote subscription moves between the nodes, and waits while none can be reached. Its state may be larger than a frame. A remote
+    /// client can have at most 4,096 subscriptions.
     /// </remarks>
     IObservable<FeedItem<TState>> ObserveFeed(FeedPosition? after = null, bool allowReset = true);
 
-    /// <summary>Observes the feed through a filter, which runs at the node. Marks advance the position past skipped commands.</summary>
+    /// <summary>
+    /// Observes the change feed through a filter at the node. <c>CaughtUp</c> advances the position past skipped commands.
+    /// </summary>
     /// <param name="filter">A filter with its argument: <c>filter.For(argument)</c>.</param>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
-    /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
+    /// <param name="allowReset">If false, the feed fails instead of sending a reset, except the initial one without a position.</param>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
     /// <inheritdoc cref="ObserveFeed(FeedPosition?, bool)" path="/*[not(self::param)]"/>
     IObservable<FeedItem<TState>> ObserveFeed(FeedSelection<TState> filter, FeedPosition? after = null, bool allowReset = true);
 
-    /// <summary>Reads the feed with <c>await foreach</c>, for a subscriber that awaits its own work.</summary>
+    /// <summary>Reads the change feed with <c>await foreach</c>, for a subscriber that awaits its own work.</summary>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
-    /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
+    /// <param name="allowReset">If false, the feed fails instead of sending a reset, except the initial one without a position.</param>
     /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
     /// <returns>
-    /// Each enumeration is a subscription like one of <see cref="ObserveFeed(FeedPosition?, bool)"/>, and ends as that does. It begins
+    /// Each enumeration behaves like a subscription to <see cref="ObserveFeed(FeedPosition?, bool)"/>, and ends in the same way. It begins
     /// with the first <c>MoveNextAsync</c>.
     /// </returns>
     IAsyncEnumerable<FeedItem<TState>> ReadFeedAsync(
         FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads what a filter selects of the feed, with <c>await foreach</c>.</summary>
+    /// <summary>Reads the change feed through a filter, with <c>await foreach</c>.</summary>
     /// <param name="filter">A filter with its argument: <c>filter.For(argument)</c>.</param>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
-    /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
+    /// <param name="allowReset">If false, the feed fails instead of sending a reset, except the initial one without a position.</param>
     /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
     /// <inheritdoc cref="ReadFeedAsync(FeedPosition?, bool, CancellationToken)" path="/*[not(self::param)]"/>

@@ -25,7 +25,7 @@ namespace RxRaft;
 /// All values are JSON, unless you override <see cref="CreateSerializer"/>. <see cref="SystemTextJsonSerializer{T}"/> supports tuples and
 /// the types of LanguageExt. A node does not start if the declarations show that a member would be lost, or be sorted by a culture; the
 /// error names it. A command that cannot be read back is not proposed. A snapshot whose state is read back differently is discarded with
-/// an alarm. So is one whose state depends on a culture or time zone, or cannot be written, for example with a <c>NaN</c>.
+/// an alarm. So is a snapshot whose state depends on a culture or time zone, or cannot be written, for example with a <c>NaN</c>.
 /// </para>
 /// </remarks>
 public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine<TState>, ICommandApplier<TState>
@@ -35,7 +35,7 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// <summary>Creates the state machine, and finds its command types.</summary>
     /// <param name="options">The options for all values. By default <see cref="JsonSerializerOptions.Default"/>.</param>
     /// <param name="commandTypes">
-    /// The commands; other types among them are skipped. By default all that are in the assembly of the state machine or of its state.
+    /// The commands; other types among them are skipped. By default all commands in the assembly of the state machine or of its state.
     /// </param>
     /// <exception cref="InvalidOperationException">There is no command, one has no name, or two have the same.</exception>
     [SuppressMessage("ApiDesign", "RS0022", Justification = "The base class has no protected members")]
@@ -107,9 +107,9 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     /// <summary>Returns whether a command is essential: accepted at the limit of a state, a log or a disk. By default false.</summary>
     /// <remarks>
-    /// Return true for a command that removes data. It may also be true for one that can never enlarge the state. Nothing checks that.
-    /// A command with <see cref="RaftCommandAttribute.FreesMemory"/> is always essential. Only the node that proposes the command asks, on
-    /// the thread of its caller, so a change needs no feature level.
+    /// Return true for a command that removes data. It may also be true for one that can never enlarge the state. RxRaft does not verify
+    /// this. A command with <see cref="RaftCommandAttribute.FreesMemory"/> is always essential. Only the node that proposes the command
+    /// calls this method, on the thread of its caller, so a change needs no feature level.
     /// </remarks>
     public virtual bool FreesMemory(ICommand<TState> command) => false;
 
@@ -156,6 +156,7 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// Runs on the thread that applies commands, after each batch of them, so it must be quick: take the first item of a sorted collection.
     /// The leader tries each due timer in advance: it calls <see cref="Apply"/> and this method on another thread, sometimes with another
     /// time in the context, and throws that state away. The dry run of <see cref="UpgradeState"/> also calls this method on another thread.
+    /// If the command has not returned after 10 s in that trial, the leader raises <see cref="AlarmKind.TimerHangs"/>.
     /// </para>
     /// </remarks>
     public virtual RaftTimer<TState>? GetNextTimer(TState state) => null;

@@ -9,10 +9,10 @@ namespace RxRaft;
 /// <summary>The non-generic base class of <see cref="RaftStateMachine{TState}"/>. Derive from the generic class.</summary>
 /// <remarks>
 /// A cluster can have several state machines, each with its own name and its own type of state. Each has its own sessions, idempotency
-/// keys, timers, feature level and feed. They share the members, the port, the log, the clocks and the snapshots. One that is added to
-/// a running cluster becomes active at its first use, and cannot be removed after that. Until then, reads see its initial state. While
-/// a member lacks it, its commands are rejected with <see cref="RejectionCause.StateMachineNotActive"/>. A node that lacks an active state
-/// machine stops applying.
+/// keys, timers, feature level and change feed. They share the members, the port, the log, the clocks and the snapshots. A state machine
+/// that is added to a running cluster becomes active at its first use, and can then no longer be removed. Until it is active, reads see its
+/// initial state. While a member lacks it, its commands are rejected with <see cref="RejectionCause.StateMachineNotActive"/>. A node that
+/// lacks an active state machine stops applying.
 /// </remarks>
 [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicFields | DynamicallyAccessedMemberTypes.PublicProperties)]
 public abstract class RaftStateMachine
@@ -25,7 +25,7 @@ public abstract class RaftStateMachine
 
     /// <summary>The queries and filters that remote clients may use. By default the public static ones of this class.</summary>
     /// <remarks>
-    /// A node that serves clients rejects all others, also in its own process. Clients can always read the whole state and feed.
+    /// A node that serves clients rejects all others, also in its own process. Clients can always read the whole state and change feed.
     /// A node does not start if two have the same name, or if one is for another type of state or cannot be serialized.
     /// </remarks>
     public virtual IEnumerable<RaftQuery> Queries => FindStaticQueries();
@@ -34,7 +34,7 @@ public abstract class RaftStateMachine
     /// Whether states and results may have types that can be changed in place, such as arrays or protobuf messages. By default false.
     /// </summary>
     /// <remarks>
-    /// Return true only if your code copies each object before it changes it. The node checks that for each snapshot, and for as many
+    /// Return true only if your code copies each object before it changes it. The node verifies this for each snapshot, and for as many
     /// commands as it can in 2 % of its time. Each check reads about 100,000 values of the state. A snapshot whose state has changed
     /// is discarded. At a command that has changed its state, the node stops applying, see <see cref="AlarmKind.ApplyStopped"/>.
     /// </remarks>

@@ -12,8 +12,8 @@ namespace RxRaft;
 /// </para>
 /// <para>
 /// A new observer gets the current value within <c>Subscribe</c>. Later values arrive outside the node, on a thread of RxRaft, in order and
-/// one at a time. An observer may block: that delays only other observers, and briefly, and it then skips to the latest value. In
-/// virtual time it gets every value, at the same instant. The last value is that of a stopped node; then a disposal completes the stream,
+/// one at a time. An observer may block: it delays only other observers, and only briefly. Afterwards it skips to the latest value. In
+/// virtual time it gets every value, at the same instant. The last value describes a stopped node. Then a disposal completes the stream,
 /// and a halt fails it with the reason. An observer that throws is unsubscribed. A host logs its exception; without a host, it is written
 /// to standard error.
 /// </para>
@@ -23,7 +23,7 @@ public interface IRaftNode
     /// <summary>The node's own id.</summary>
     NodeId Id { get; }
 
-    /// <summary>The status after the node's latest step. A stopped node is a follower without a leader. For any thread.</summary>
+    /// <summary>The status after the node's latest step. A stopped node is a follower without a leader. Thread-safe.</summary>
     NodeStatus Status { get; }
 
     /// <summary>The current <see cref="Status"/> and its changes.</summary>
@@ -44,7 +44,7 @@ public interface IRaftNode
     /// <remarks>The node names itself only while it holds its <see cref="Lease"/>, and a loss is delivered in the same way.</remarks>
     IObservable<Leadership> Leadership { get; }
 
-    /// <summary>The node's role (§3.3): the current value and every change. A leader that is cut off keeps it for a moment.</summary>
+    /// <summary>The node's role (§3.3): the current value and every change. In a network partition, a leader keeps it briefly.</summary>
     IObservable<NodeRole> Role { get; }
 
     /// <summary>
@@ -64,7 +64,9 @@ public interface IRaftNode
     /// <exception cref="InvalidOperationException">The node has no state machine with this state.</exception>
     IRaftClient<TState> GetClient<TState>();
 
-    /// <summary>Runs work while this node is the leader: again in each term and after each failure, one run at a time.</summary>
+    /// <summary>
+    /// Runs work while this node is the leader, and restarts it in each term and after each failure. Executions never overlap.
+    /// </summary>
     /// <param name="work">
     /// Gets a context, whose fencing token is the term, and a cancellation token. A store that remembers the highest fencing token
     /// it has seen, and rejects lower ones, is safe even from work that ignores its cancellation. The work is cancelled before it starts on
@@ -72,9 +74,10 @@ public interface IRaftNode
     /// loss of all data, see <see cref="ProtocolOptions.MinTerm"/>.
     /// </param>
     /// <param name="progressTimeout">
-    /// A run that reports no progress for this time is cancelled, and counts as failed, even if it has returned. 1 s to 30 days, or null.
+    /// An execution that reports no progress for this time is cancelled, and counts as failed, even if it has returned. 1 s to 30 days, or
+    /// null.
     /// </param>
-    /// <param name="cancellationToken">Cancels the current run and prevents further ones.</param>
+    /// <param name="cancellationToken">Cancels the current execution and prevents further ones.</param>
     /// <exception cref="ArgumentException">The work is null, or the timeout is out of range.</exception>
     /// <returns>
     /// Completes when the node is disposed, or <paramref name="cancellationToken"/> is cancelled, and the work has returned. Fails with the
@@ -85,14 +88,16 @@ public interface IRaftNode
     /// <remarks>
     /// The work starts when a quorum has answered the new leader. It is cancelled when the lease from that answer expires (§6.4.1); the
     /// lease counts from the time when the heartbeats were sent. A leader that regains its lease in the same term starts the work again,
-    /// with the same term, when the cancelled run has returned.
+    /// with the same term, when the cancelled execution has returned.
     /// If connections to this node are refused, another node may be elected and commit entries while the work still runs. The work of
     /// that node then waits for the end of this lease.
     /// </remarks>
     Task RunWhileLeaderAsync(
         Func<WorkContext, CancellationToken, Task> work, TimeSpan? progressTimeout = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Subscribes to work while this node holds its <see cref="Lease"/>, and forwards its values. One run at a time.</summary>
+    /// <summary>
+    /// Subscribes to work while this node holds its <see cref="Lease"/>, and forwards its values. Executions never overlap.
+    /// </summary>
     /// <typeparam name="T">The values of the work.</typeparam>
     /// <param name="work">
     /// Gets the context with the fencing token (see <see cref="ProtocolOptions.MinTerm"/>), and returns the work. Called outside the node,
@@ -106,9 +111,9 @@ public interface IRaftNode
     /// </returns>
     /// <exception cref="ArgumentNullException">The work is null.</exception>
     /// <remarks>
-    /// §6.4.1. The work starts and ends like that of <c>RunWhileLeaderAsync</c>. Each value is checked against the lease and the
+    /// §6.4.1. The work starts and ends as with <c>RunWhileLeaderAsync</c>. Each value is checked against the lease and the
     /// clock, so forwarding stops before another node can get the lease. A call of the observer that has passed the check continues. The
-    /// observer is part of the work: the next run and a stop of the node wait until it has returned, and the work is unsubscribed.
+    /// observer is part of the work: the next execution and a stop of the node wait until it has returned, and the work is unsubscribed.
     /// An election waits for neither.
     /// </remarks>
     IObservable<T> WhileLeader<T>(Func<WorkContext, IObservable<T>> work);

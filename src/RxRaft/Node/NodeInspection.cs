@@ -1,6 +1,6 @@
 namespace RxRaft.Protocol;
 
-/// <summary>Shows the algorithm inside a running node, for tools and learners. Applications use <see cref="IRaftNode.Status"/>.</summary>
+/// <summary>Shows the algorithm inside a running node, for tools and teaching. Applications use <see cref="IRaftNode.Status"/>.</summary>
 [Experimental("RXRAFT001")]
 public static class NodeInspection
 {

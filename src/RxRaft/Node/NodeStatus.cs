@@ -5,7 +5,7 @@ namespace RxRaft;
 
 /// <summary>What one node knows about itself and its cluster after one step. It is immutable, and compared by value.</summary>
 /// <remarks>
-/// It is for display and monitoring. A node that is cut off may still call itself the leader for a moment, so use
+/// It is for display and monitoring. A node that a network partition has isolated may still call itself the leader for a moment, so use
 /// <see cref="IRaftNode.WhileLeader"/> for work that only one node may do. A node that has stopped is a follower without a leader.
 /// All indexes are inclusive.
 /// </remarks>

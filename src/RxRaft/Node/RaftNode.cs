@@ -23,9 +23,9 @@ public sealed class RaftNode : IRaftNode, IAsyncDisposable
     /// <param name="stateMachines">The same at every node, in any order: none, or up to 16 besides the one named <c>main</c>.</param>
     /// <exception cref="ArgumentException">
     /// An option is wrong; the message names every such option and its value. Or two state machines have the same name or type of state.
-    /// Or one cannot write its initial state into a snapshot and read it back, or its JSON would lose a member or a derived type. Or its
-    /// states or results can be changed in place, its initial state varies, or it has an outbox, which needs a host. The message names the
-    /// member.
+    /// Or a state machine cannot write its initial state into a snapshot and read it back, or its JSON would lose a member or a derived
+    /// type. Or its states or results can be changed in place, its initial state varies, or it has an outbox, which needs a host. The
+    /// message names the member.
     /// </exception>
     public static RaftNode Start(RaftNodeOptions options, params IEnumerable<RaftStateMachine> stateMachines) =>
         Run(RequireConfiguration(options), stateMachines);
@@ -37,7 +37,7 @@ public sealed class RaftNode : IRaftNode, IAsyncDisposable
     /// </summary>
     /// <inheritdoc cref="Start" path="/*[not(self::param)]"/>
     /// <param name="options"><see cref="RaftNodeOptions.InitialConfiguration"/> is ignored.</param>
-    /// <param name="stateMachines">Those of the other nodes.</param>
+    /// <param name="stateMachines">The same state machines as at the other nodes.</param>
     public static RaftNode Join(RaftNodeOptions options, params IEnumerable<RaftStateMachine> stateMachines) =>
         Run(WithoutConfiguration(options), stateMachines);
 
@@ -127,9 +127,9 @@ public sealed class RaftNode : IRaftNode, IAsyncDisposable
 
     /// <summary>
     /// Activates the feature levels and state machines that <see cref="ProtocolOptions.HoldUpgrades"/> holds back. <b>The previous release
-    /// cannot run after that.</b> Call it at the leader.
+    /// cannot run afterwards.</b> Call it at the leader.
     /// </summary>
-    /// <returns>Completes when all that the members support is active.</returns>
+    /// <returns>Completes when all feature levels and state machines that the members support are active.</returns>
     /// <exception cref="RaftRequestException">
     /// <see cref="RequestFailure.Rejected"/> if a member has an older program or does not apply the log, or if <c>UpgradeState</c> fails.
     /// <see cref="RequestFailure.Unavailable"/> if this node is not the leader; a host's <c>RaftOperations</c> works at any node.
@@ -144,8 +144,8 @@ public sealed class RaftNode : IRaftNode, IAsyncDisposable
     /// <param name="duration">At most one hour. Zero ends an earlier permission.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <remarks>
-    /// It ends earlier if the leader changes, or the state grows by a sixteenth of <see cref="Limits.MaxStateBytes"/>. So first stop the
-    /// writers that have filled it. Followers learn of it with the next heartbeat.
+    /// The period ends earlier if the leader changes, or the state grows by a sixteenth of <see cref="Limits.MaxStateBytes"/>. So first
+    /// stop the writers that have filled it. Followers learn of it with the next heartbeat.
     /// </remarks>
     /// <exception cref="RaftRequestException">
     /// The duration is invalid, or this node is not the leader; a host's <c>RaftOperations</c> works at any node.
@@ -155,7 +155,7 @@ public sealed class RaftNode : IRaftNode, IAsyncDisposable
         Operators.TryAdmitCommands(duration, cancellationToken).ThrowIfFailed();
 
     /// <summary>Takes a snapshot at this node now, and shortens its log (§5.1). Needs no leader.</summary>
-    /// <returns>Completes when a snapshot with all that the node had applied at the call is durable.</returns>
+    /// <returns>Completes when a snapshot with all entries that the node had applied at the call is durable.</returns>
     /// <exception cref="RaftRequestException">
     /// <see cref="RequestFailure.Rejected"/> if the snapshot fails, the state machine does not work, or a follower is receiving the current
     /// one.

@@ -3,7 +3,7 @@ namespace RxRaft;
 /// <summary>The state machine threw an exception for a command, at every node. The state is unchanged, and the cluster continues.</summary>
 /// <param name="exceptionType">The full name of that exception's type.</param>
 /// <param name="message">Its message.</param>
-/// <param name="innerException">The exception itself; null if a retry was answered from the stored outcome.</param>
+/// <param name="innerException">The exception itself; null at a remote client, or if a retry got the stored outcome.</param>
 public sealed class CommandFailedException(string exceptionType, string message, Exception? innerException)
     : RaftException(message, innerException)
 {

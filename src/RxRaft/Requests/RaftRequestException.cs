@@ -13,7 +13,7 @@ public sealed class RaftRequestException : RaftException
     internal RaftRequestException(RequestOutcome.Rejected rejection) : this(RequestFailure.Rejected, $"Rejected: {rejection.Reason}") =>
         Rejection = rejection;
 
-    /// <summary>What has become of the request.</summary>
+    /// <summary>Whether the request was rejected, could not be served, or has an unknown outcome.</summary>
     public RequestFailure Failure { get; }
 
     /// <summary>Why the request was rejected; <see cref="RejectionCause.Unspecified"/> after other failures.</summary>
@@ -39,13 +39,13 @@ public sealed class RaftRequestException : RaftException
         new(RequestFailure.Unknown, $"It is unknown whether the command was applied. A retry was rejected: {rejected.Reason}");
 }
 
-/// <summary>What has become of a request that has failed. The numbers are part of the wire format.</summary>
+/// <summary>The outcome of a request that has failed. The numbers are part of the wire format.</summary>
 public enum RequestFailure
 {
     /// <summary>The request may have taken effect, or may still do so.</summary>
     /// <remarks>
     /// A command may still be applied after a read that does not show it. So repeat it only with the idempotency key of the first call,
-    /// and within half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/> after its start. An operator looks at the status first.
+    /// and within half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/> after its start. An operator should check the status first.
     /// </remarks>
     Unknown = 0,
 

@@ -23,7 +23,7 @@ internal static class RequestOutcomeExtensions
         RequestOutcome<T>.SessionExpired(var session) => new RaftRequestException(new RequestOutcome.Rejected(
             RejectionCause.SessionExpired,
             $"the cluster has dropped the session {session}, because it was not used for {nameof(ProtocolOptions.SessionLifetime)}, "
-            + $"{nameof(Limits.MaxSessions)} others were used later, another run has opened its stream, or the cluster was restored")),
+            + $"{nameof(Limits.MaxSessions)} others were used later, another attempt took over its stream, or the cluster was restored")),
         _ => throw Unreachable.Case(outcome),
     };
 

@@ -12,7 +12,7 @@ public static class ClientServing
     {
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(transport);
-        if (transport.NodeId != node.Id) throw new ArgumentException($"The transport is that of {transport.NodeId}, not of {node.Id}");
+        if (transport.NodeId != node.Id) throw new ArgumentException($"The transport belongs to {transport.NodeId}, not to {node.Id}");
 
         new ServedStateMachines(node, transport.Clients, () => transport.PeerAddresses).Start(node.Machines.All);
     }

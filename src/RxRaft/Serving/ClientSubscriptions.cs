@@ -6,7 +6,7 @@ using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 
 namespace RxRaft;
 
-/// <summary>The observations and the feeds of one remote client, at a node. Use it on the loop of the connection.</summary>
+/// <summary>The live queries and change feeds of one remote client, at a node. Use it on the loop of the connection.</summary>
 /// <param name="loop">That loop.</param>
 /// <param name="createLane">Adds a lane to the connection.</param>
 /// <param name="states">Serializes the resets of the feeds.</param>
@@ -70,10 +70,10 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
 
     private Rejected? FindRefusal(Request request, long totalBytes)
     {
-        if (entries.ContainsKey(request.Id)) return new(RejectionCause.InvalidRequest, "each observation and feed needs its own id");
-        if (request.Subscribe is not null && feedCount >= MaxFeeds) return Refuse($"{MaxFeeds} subscriptions to feeds");
+        if (entries.ContainsKey(request.Id)) return new(RejectionCause.InvalidRequest, "each live query and change feed needs its own id");
+        if (request.Subscribe is not null && feedCount >= MaxFeeds) return Refuse($"{MaxFeeds} subscriptions to change feeds");
 
-        return totalBytes > MaxMebibytes << 20 ? Refuse($"{MaxMebibytes} MiB of arguments in its observations and feeds") : null;
+        return totalBytes > MaxMebibytes << 20 ? Refuse($"{MaxMebibytes} MiB of arguments in its live queries and change feeds") : null;
 
         static Rejected Refuse(string limit) =>
             new(RejectionCause.TooManySubscribers, $"a client may have {limit}: dispose of unused ones, or use several clients");

@@ -80,7 +80,7 @@ internal sealed class FeedSender<TState> : IFeedSender
     private static Reply CreateFailure(Exception failure) => failure is RaftRequestException { Rejection: { } ofFilter }
         ? ofFilter.ToReply()
         : Rejections.CreateReply(
-            RejectionCause.QueryFailed, $"the feed has failed at the node: {Handshake.SanitizeForLog(failure.Message)}");
+            RejectionCause.QueryFailed, $"the change feed has failed at the node: {Handshake.SanitizeForLog(failure.Message)}");
 
     private void QueueTurn() => output.QueueTurn(TakeTurn);
 
@@ -153,7 +153,7 @@ internal sealed class FeedSender<TState> : IFeedSender
         var position = reader.Position;
         if (records.Length > 0 || isOverdue) return Send(new() { Position = position.ToWire(), Changes = new() }, records.WrittenMemory);
 
-        QueueTurn();        // the next mark tells the client how far it has come
+        QueueTurn();        // the next CaughtUp tells the client how far it has come
         return null;
     }
 

@@ -43,7 +43,7 @@ internal interface IRequestHandler
     /// <summary>Begins an observation of a query.</summary>
     Either<RequestOutcome.Rejected, IDisposable> Observe(Query query, ClientVersion client, ValueOutput output);
 
-    /// <summary>Begins a subscription to the feed.</summary>
+    /// <summary>Begins a subscription to the change feed.</summary>
     Either<RequestOutcome.Rejected, IFeedSender> Subscribe(Subscription request, ClientVersion client, FeedOutput output);
 }
 

@@ -16,8 +16,8 @@ namespace RxRaft.Storage;
 /// <para>
 /// A write completes after an fsync; waiting writes share one. A write that a crash interrupted is removed at the next
 /// start. Any other damage prevents the start, except in a snapshot that another member can replace. The files of a running node are
-/// checked in the background. Only one process at a time can open the directory. The manual's page about formats describes
-/// the file format.
+/// checked in the background. Only one process at a time can open the directory. The file src/RxRaft/Storage/formats.md in the repository
+/// describes the file format.
 /// </para>
 /// <para>
 /// Windows has no fsync for directories. There a power loss can remove the name of a new file, and with it acknowledged

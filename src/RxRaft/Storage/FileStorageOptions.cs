@@ -33,9 +33,9 @@ public sealed record FileStorageOptions
     /// default 64 MiB.
     /// </summary>
     /// <remarks>
-    /// With less, the storage reports <see cref="DiskSpace.Low"/>, until the free space exceeds that sum by an eighth of the reserve. The
-    /// reserve is for essential commands, for those that are already accepted, and for the growth of the next snapshot. Use several times
-    /// <see cref="SegmentBytes"/>.
+    /// With less free space, the storage reports <see cref="DiskSpace.Low"/>, until the free space exceeds that sum by an eighth of the
+    /// reserve. The reserve is for essential commands, for commands that are already accepted, and for the growth of the next snapshot. Use
+    /// several times <see cref="SegmentBytes"/>.
     /// </remarks>
     public long ReservedBytes { get; init; } = 64 << 20;
 

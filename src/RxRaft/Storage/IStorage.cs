@@ -50,8 +50,8 @@ public interface IStorage
 
     /// <summary>The damage that the storage has found in its data. By default it emits nothing.</summary>
     /// <remarks>
-    /// Emits the current value before Subscribe returns, and then each change, on any thread, one value at a time. While it reports the
-    /// snapshot, reading it fails with a <see cref="StorageCorruptionException"/>, and the node repairs the snapshot.
+    /// Emits the current value before Subscribe returns, and then each change, on any thread, one value at a time. While the snapshot is
+    /// reported as damaged, reading it fails with a <see cref="StorageCorruptionException"/>, and the node repairs the snapshot.
     /// </remarks>
     [Experimental("RXRAFT001")]
     IObservable<DamagedFiles> Damage => System.Reactive.Linq.Observable.Never<DamagedFiles>();

@@ -2,11 +2,10 @@ namespace RxRaft.Storage;
 
 /// <summary>A file in the storage of a node is damaged, so the node cannot use it.</summary>
 /// <remarks>
-/// A running node repairs a damaged snapshot by itself. If a storage cannot be opened:
-/// opening changed no file; it only created the file <c>lock</c> if that was missing. An operator must decide what to do.
-/// The node may have lost a vote or an entry that it had confirmed. So it must not continue with the remaining data, nor
-/// with an empty directory. Remove the node from the cluster, delete the directory, start the node with
-/// <c>RaftNode.Join</c>, and add it again.
+/// A running node repairs a damaged snapshot by itself. If a storage cannot be opened, the attempt has changed no file, except that it has
+/// created a missing file <c>lock</c>. An operator must decide what to do. The node may have lost a vote or an entry that it had confirmed.
+/// So it must not continue with the remaining data, nor with an empty directory. Remove the node from the cluster, delete the directory,
+/// start the node with <c>RaftNode.Join</c>, and add it again.
 /// </remarks>
 public sealed class StorageCorruptionException : RaftException
 {

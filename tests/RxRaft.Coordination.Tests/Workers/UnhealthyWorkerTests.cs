@@ -61,7 +61,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
-    public void Tries_at_home_raise_no_alarm_for_work_that_reports_nothing_and_runs_well_at_its_owner()
+    public void Tries_at_the_preferred_owner_raise_no_alarm_for_work_that_reports_nothing_and_runs_well_at_its_owner()
     {
         fleet.ReportsProgress = false;
         fleet.Behave = run => run.Worker == "a" ? null : throw new IOException();
@@ -175,7 +175,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
     [Theory]
     [InlineData(10), InlineData(20), InlineData(100)]
     [Trait(Category.Name, Category.Slow)]
-    public void All_work_continues_and_returns_home_after_an_outage_of_its_store(int seconds)
+    public void All_work_continues_and_fails_back_after_an_outage_of_its_store(int seconds)
     {
         SimulatedClient[] workers = [.. "abc".Select(name => fleet.Add($"{name}"))];
         var homes = fleet.Running.ToDictionary(run => run.Partition, run => run.Worker);

@@ -93,7 +93,8 @@ public sealed class WorkerRunnerTests : ReactiveTest, IWorkerConnection, IDispos
     public void Revoked_partition_is_released_when_its_work_has_returned()
     {
         var assigned = new Assignment(Number: 0, Token: 7, FirstToken: 7);
-        views = scheduler.CreateColdObservable(View(5), View(100, assigned), View(200, assigned with { Revocation = Revocation.Balance }));
+        views = scheduler.CreateColdObservable(
+            View(5), View(100, assigned), View(200, assigned with { Revocation = Revocation.Rebalance }));
         Join(stoppingMs: 300);
 
         RunUntil(1_000);

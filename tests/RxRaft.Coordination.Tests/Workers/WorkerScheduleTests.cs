@@ -10,7 +10,7 @@ public sealed class WorkerScheduleTests
     private static readonly LeaseId Lease = new(Guid.Empty, 1);
     private static readonly RunKey Run = new(Member, Work: 1, Partition: 0);
     private static readonly Assignment Owned = new(Number: 0, Token: 7, FirstToken: 7);
-    private static readonly Assignment Revoked = Owned with { Revocation = Revocation.Balance };
+    private static readonly Assignment Revoked = Owned with { Revocation = Revocation.Rebalance };
     private static readonly Obstacle Timeout = new("timed out", IsRefusal: false);
 
     private readonly ReducerRun<WorkerSchedule, WorkerInput, WorkerEffect> run = new(new(), new Tick());

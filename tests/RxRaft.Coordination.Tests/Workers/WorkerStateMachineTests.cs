@@ -91,7 +91,7 @@ public sealed class WorkerStateMachineTests
 
         Kill(1);
 
-        Assert.Equal(GetKey(proven).Id, Group.Records[0].Home);
+        Assert.Equal(GetKey(proven).Id, Group.Records[0].PreferredOwner);
     }
 
     [Fact]
@@ -196,7 +196,7 @@ public sealed class WorkerStateMachineTests
 
     [Theory]
     [InlineData(2), InlineData(3), InlineData(6), InlineData(7)]
-    public void Failing_partition_reaches_each_member_once_before_it_is_at_home_again(int members)
+    public void Failing_partition_reaches_each_member_once_before_it_fails_back(int members)
     {
         partitions = 20;
         foreach (var member in Enumerable.Range(1, members)) Join(member);
@@ -206,14 +206,14 @@ public sealed class WorkerStateMachineTests
         {
             var owners = Enumerable.Range(3, members).Select(failures => FailAndMove(number, failures)).ToList();
 
-            Assert.Equal((members, Group.Records[number].Home), (owners.Distinct().Count(), owners[^1]));
+            Assert.Equal((members, Group.Records[number].PreferredOwner), (owners.Distinct().Count(), owners[^1]));
         }
     }
 
     [Fact]
-    public void Stay_away_from_home_doubles_up_to_15_minutes_and_progress_at_home_resets_it()
+    public void Failback_delay_doubles_up_to_15_minutes_and_progress_at_the_preferred_owner_resets_it()
     {
-        StartAwayFromHome();
+        StartAtFallback();
         foreach (var minutes in new[] { 1, 2, 4, 8, 15, 15 })
         {
             Assert.Equal(minutes, CountMinutesAway());
@@ -222,14 +222,14 @@ public sealed class WorkerStateMachineTests
 
         CountMinutesAway();
         ReportOn(0, report => report with { HasProgress = true });
-        Assert.Equal(Group.Records[0].Home, FailAndMove(number: 0, failures: 2));
+        Assert.Equal(Group.Records[0].PreferredOwner, FailAndMove(number: 0, failures: 2));
         FailAndMove(number: 0, failures: 3);
         Assert.Equal(1, CountMinutesAway());
     }
 
     [Theory]
     [InlineData(19, 1), InlineData(20, 0)]
-    public void Handover_resets_the_deaths_only_after_a_run_as_long_as_the_fatal_one(int seconds, int deaths)
+    public void Handover_resets_the_crashes_only_after_a_run_as_long_as_the_fatal_one(int seconds, int crashes)
     {
         partitions = 1;
         Join(1);
@@ -242,13 +242,13 @@ public sealed class WorkerStateMachineTests
         Report(2, CreateMember(2) with { HasWork = false });
         ReleaseAll();
 
-        Assert.Equal(deaths, Group.Records[0].Deaths.Count);
+        Assert.Equal(crashes, Group.Records[0].Crashes.Count);
     }
 
     [Fact]
-    public void New_home_resets_the_stay()
+    public void New_preferred_owner_resets_the_failback_delay()
     {
-        StartAwayFromHome();
+        StartAtFallback();
         CountMinutesAway();
         FailAndMove(number: 0, failures: 1);
         ReportOn(0, report => report with { HasProgress = true });
@@ -262,7 +262,7 @@ public sealed class WorkerStateMachineTests
     [Fact]
     public void Partition_that_is_stuck_at_every_member_moves_only_with_a_backoff()
     {
-        StartAwayFromHome();
+        StartAtFallback();
 
         ReportOn(0, report => report with { IsStuck = true });
         Wait(seconds: 9);
@@ -435,8 +435,8 @@ public sealed class WorkerStateMachineTests
         return Group.Records[number].Owner;
     }
 
-    /// <summary>The only partition has its home at member 1, and has been passed on to member 3.</summary>
-    private void StartAwayFromHome()
+    /// <summary>The only partition has member 1 as its preferred owner, and has been passed on to member 3.</summary>
+    private void StartAtFallback()
     {
         partitions = 1;
         Join(1);
@@ -448,7 +448,7 @@ public sealed class WorkerStateMachineTests
     {
         ReportOn(0, report => report with { HasProgress = true });
         var minutes = 0;
-        for (; minutes < 60 && Group.Records[0].Owner != Group.Records[0].Home; minutes++)
+        for (; minutes < 60 && Group.Records[0].Owner != Group.Records[0].PreferredOwner; minutes++)
         {
             Wait(seconds: 60);
             ReleaseAll();
@@ -500,15 +500,15 @@ public sealed class WorkerStateMachineTests
         {
             Assert.Equal(Find(record => record.Owner == id), member.Owned);
             Assert.Equal(Find(record => record.Fallback == id), member.Guests);
-            Assert.Equal(Find(record => record.Home == id), member.Share.Select(place => place.Number).Order());
+            Assert.Equal(Find(record => record.PreferredOwner == id), member.Share.Select(place => place.Number).Order());
             Assert.Equal(member.Share.Count, table.Processes[member.Holder].Load);
             Assert.Equal(member.CanOwn, group.Receivers.Contains(new(member.Standing, member.Share.Count, id)));
             Assert.True(member.CanOwn || member.Share.Count + member.Guests.Count == 0);
         }
 
-        Assert.Equal(Find(record => record.Home is null), group.Free);
+        Assert.Equal(Find(record => record.PreferredOwner is null), group.Free);
         Assert.Equal(Find(record => record.NextReview is not null), group.Reviews.Select(review => review.Number).Order());
-        Assert.Equal(records.Sum(one => one.Record.Deaths.Count), group.Deaths.Count);
+        Assert.Equal(records.Sum(one => one.Record.Crashes.Count), group.Crashes.Count);
         Assert.True(group.Free.IsEmpty || group.Receivers.IsEmpty);
         Assert.Empty(Find(record => record.Owner != record.Target && record.Assignment?.Revocation is null && record.HeldUntil is null));
         Assert.Equal(group.Members.Values.Count(member => member.CanOwn), group.Receivers.Count);

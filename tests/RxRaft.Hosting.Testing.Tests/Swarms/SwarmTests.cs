@@ -148,7 +148,8 @@ public sealed class SwarmTests
 
     [Fact]
     public void Rule_that_is_added_during_the_run_is_refused() =>
-        AssertRefused("The run has started", swarm => swarm.WithCounter(register: _ => swarm.Eventually("late", () => false, Second)));
+        AssertRefused(
+            "The simulation has started", swarm => swarm.WithCounter(register: _ => swarm.Eventually("late", () => false, Second)));
 
     private static void AssertRefused(string advice, Action<Swarm> configure) =>
         Assert.Contains(advice, Assert.Throws<InvalidOperationException>(() => Swarm.Run(1, configure)).Message, StringComparison.Ordinal);

@@ -24,7 +24,7 @@ public sealed class WorkTests
         var report = Swarm.Run(seed: 1, swarm =>
             With(swarm, _ => Task.CompletedTask, raft => raft.AddJob<Work>("night", Nightly).AddJob<Work>("minute", "* * * * *")));
 
-        Assert.Equal(["job:minute", "job:night"], report.Work.Where(work => work.Runs >= 3).Select(work => work.Name));
+        Assert.Equal(["job:minute", "job:night"], report.Work.Where(work => work.Executions >= 3).Select(work => work.Name));
     }
 
     [Fact]
@@ -40,7 +40,8 @@ public sealed class WorkTests
 
     [Fact]
     public void Job_runs_once_if_the_run_does_not_go_to_deadlines() =>
-        Assert.Equal(1, Swarm.Run(seed: 1, swarm => WithJob(swarm, _ => Task.CompletedTask).ReachesDeadlines = false).Work.Single().Runs);
+        Assert.Equal(
+            1, Swarm.Run(seed: 1, swarm => WithJob(swarm, _ => Task.CompletedTask).ReachesDeadlines = false).Work.Single().Executions);
 
     [Fact]
     public void Short_wait_ends_before_a_long_one() => Swarm.Run(seed: 1, swarm => WithJob(swarm, async work =>
@@ -56,7 +57,7 @@ public sealed class WorkTests
         var result = Swarm.Evaluate(seed: 1, swarm => WithJob(swarm, _ => throw new IOException("no database")));
 
         Assert.Contains("no database", result.Failures[0].Detail, StringComparison.Ordinal);
-        Assert.Equal(result.Work.Single().Runs, result.Work.Single().Failures);
+        Assert.Equal(result.Work.Single().Executions, result.Work.Single().Failures);
     }
 
     [Theory]
@@ -87,7 +88,7 @@ public sealed class WorkTests
         var report = Swarm.Run(seed: 1, swarm => With(
             swarm, _ => Task.CompletedTask, raft => raft.AddJob<Work>("night", Nightly).Services.AddHostedService<Writer>()));
 
-        Assert.InRange(report.Work.Single(work => work.Name == "job:night").Runs, 3, int.MaxValue);
+        Assert.InRange(report.Work.Single(work => work.Name == "job:night").Executions, 3, int.MaxValue);
     }
 
     [Fact]

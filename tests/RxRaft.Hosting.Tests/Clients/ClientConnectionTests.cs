@@ -65,7 +65,7 @@ public sealed class ClientConnectionTests : IDisposable
         Run(100);
 
         Assert.Equal(admitted, node.RequestCount);
-        Assert.Equal(1_000 - admitted, replies.Count(reply => reply.Retry.Contains($"that of {owner}", StringComparison.Ordinal)));
+        Assert.Equal(1_000 - admitted, replies.Count(reply => reply.Retry.Contains($"belongs to {owner}", StringComparison.Ordinal)));
         Assert.Single(replies, reply => reply.Value is not null);
         Assert.Contains(owner, reportedLimits[0], StringComparison.Ordinal);
     }

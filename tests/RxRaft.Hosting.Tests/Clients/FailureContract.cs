@@ -197,7 +197,7 @@ public abstract class FailureContract : IDisposable
     private void CutAllLinks()
     {
         foreach (var from in cluster.Nodes)
-            foreach (var to in cluster.Nodes.Except([from])) cluster.Network.CutLink(from, to);
+            foreach (var to in cluster.Nodes.Except([from])) cluster.Network.BlockLink(from, to);
     }
 
     private void DisposeOwner()

@@ -34,7 +34,7 @@ internal sealed class VirtualServingCluster
     }
 
     /// <summary>Loses all packets between two hosts.</summary>
-    public void Cut(IPAddress one, IPAddress other) => Sockets.GetPath(one, other).IsCut = Sockets.GetPath(other, one).IsCut = true;
+    public void Cut(IPAddress one, IPAddress other) => Sockets.GetPath(one, other).IsBlocked = Sockets.GetPath(other, one).IsBlocked = true;
 
     public void Run(TimeSpan duration) => time.AdvanceBy(duration.Ticks);
 

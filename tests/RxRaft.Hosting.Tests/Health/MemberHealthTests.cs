@@ -72,7 +72,7 @@ public sealed class MemberHealthTests : IDisposable
     public void Nobody_should_remove_a_voter_that_only_the_asked_node_cannot_reach()
     {
         Start(nodes: 3);
-        cluster.Network.CutLink(S2, S3);
+        cluster.Network.BlockLink(S2, S3);
         cluster.RunFor(Second);
 
         Assert.EndsWith("S3 does not answer", GetStatus(S2).ToleranceDescription);
@@ -150,7 +150,7 @@ public sealed class MemberHealthTests : IDisposable
     public void Followers_that_cannot_reach_each_other_are_degraded_raise_an_alarm_and_keep_the_leader_from_stopping()
     {
         Start(nodes: 3);
-        cluster.Network.CutLink(S2, S3);
+        cluster.Network.BlockLink(S2, S3);
 
         cluster.RunFor(3 * Second);
         AssertTolerance(0, HealthStatus.Degraded, S2, S3);

@@ -259,8 +259,8 @@ public sealed class SimulatedClientTests : IDisposable
             default:
                 foreach (var node in cluster.Nodes)
                 {
-                    cluster.Network.CutLink(leader, node);
-                    cluster.Network.CutLink(node, leader);
+                    cluster.Network.BlockLink(leader, node);
+                    cluster.Network.BlockLink(node, leader);
                 }
 
                 break;

@@ -134,7 +134,7 @@ internal sealed class FigureEight : IDisposable
         foreach (var from in Cluster.Nodes)
             foreach (var to in Cluster.Nodes)
                 if ((from == server && others.Contains(to)) || (to == server && others.Contains(from))) Cluster.Network.HealLink(from, to);
-                else Cluster.Network.CutLink(from, to);
+                else Cluster.Network.BlockLink(from, to);
     }
 
     private LogIndex GetMatchIndex(NodeId leader, NodeId follower) =>

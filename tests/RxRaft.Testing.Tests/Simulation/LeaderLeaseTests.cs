@@ -104,8 +104,8 @@ public sealed class LeaderLeaseTests
         cluster.RunFor(TimeSpan.FromMilliseconds(200));
         var leader = cluster.Leader ?? new NodeId(1);
         var others = toSeq(cluster.Nodes).Filter(node => node != leader).Strict();
-        cluster.Network.CutLink(leader, others[0]);
-        cluster.Network.CutLink(others[0], leader);
+        cluster.Network.BlockLink(leader, others[0]);
+        cluster.Network.BlockLink(others[0], leader);
         return CatchViolation(() =>
         {
             for (var restart = 0; restart < 10; restart++)

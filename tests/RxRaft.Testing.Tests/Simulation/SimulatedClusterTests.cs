@@ -58,7 +58,7 @@ public sealed class SimulatedClusterTests
         using var cluster = StartWithLeader(SimulatedClusterOptions.Create(2, seed: 1));
         var deliveries = RecordDeliveries(cluster);
 
-        cluster.Network.CutLink(S1, S2);
+        cluster.Network.BlockLink(S1, S2);
         deliveries.Clear();
         cluster.RunFor(TimeSpan.FromSeconds(2));
         Assert.DoesNotContain((S1, S2), deliveries);
@@ -94,7 +94,7 @@ public sealed class SimulatedClusterTests
         {
             using var cluster = StartWithLeader(SimulatedClusterOptions.Create(3, seed));
             var leader = cluster.Leader ?? S1;
-            foreach (var other in toSeq(cluster.Nodes).Filter(node => node != leader)) cluster.Network.CutLink(other, leader);
+            foreach (var other in toSeq(cluster.Nodes).Filter(node => node != leader)) cluster.Network.BlockLink(other, leader);
 
             Assert.True(cluster.TryRunUntil(current => current.Leader.Exists(known => known != leader), TimeSpan.FromSeconds(3)),
                 $"{leader} receives no messages and is still leader, seed {seed}");

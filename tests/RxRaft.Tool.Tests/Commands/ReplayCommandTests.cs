@@ -71,6 +71,7 @@ public sealed class ReplayCommandTests : IDisposable
         Assert.Contains("Role: Leader", found.Lines);
         Assert.Contains("CurrentTerm: T1", found.Lines);
         Assert.Contains("Options.HeartbeatInterval: 50.0 ms", found.Lines);
+        Assert.Contains("Identity.AlarmEnd: never", found.Lines);
         Assert.Equal(ExitCode.Refused, notFound.Code);
         Assert.Equal("No step has the reason SteppedDown.", notFound.Lines[^1]);
     }

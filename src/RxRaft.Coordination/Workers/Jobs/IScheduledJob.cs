@@ -10,20 +10,21 @@ public interface IScheduledJob
     /// <param name="context">The occurrence and the fencing token. An injected <see cref="WorkContext"/> is the same object.</param>
     /// <param name="cancellationToken">
     /// Cancelled at the end of the <see cref="JobOptions.GracePeriod"/> when the host stops, when this process loses its lease or the job,
-    /// when an operator skips the occurrence, and by a progress timeout or a health check. Each attempt has its own token. That is also
-    /// cancelled when the attempt has failed, but no longer once it has completed: so await all that you start.
+    /// when an operator skips the occurrence, and by a progress timeout or a health check. Each attempt has its own token. The token is
+    /// also cancelled when the attempt has failed, but not after the attempt has completed. So await every task that you start.
     /// </param>
     /// <returns>
-    /// If it completes before the token is cancelled, the occurrence is done. If it throws, it is retried as the <see cref="JobOptions"/>
-    /// say, in another process if there is one. A process can also crash just after the work, so the work must be idempotent.
+    /// If the task completes before the token is cancelled, the occurrence is done. If it throws, the occurrence is retried according to
+    /// the <see cref="JobOptions"/>, in another process if there is one. A process can crash just after the work, so make the work
+    /// idempotent.
     /// </returns>
     Task ExecuteAsync(JobContext context, CancellationToken cancellationToken);
 }
 
-/// <summary>One attempt of a job. Its fencing token is above those of all earlier attempts, also after a restore.</summary>
+/// <summary>One attempt of a job. Its fencing token is higher than the tokens of all earlier attempts, even after a restore.</summary>
 /// <param name="occurrence">The value of <see cref="Occurrence"/>.</param>
 /// <param name="fencingToken">The value of <see cref="WorkContext.FencingToken"/>.</param>
-/// <remarks>One that you create reports to nothing, and serves a unit test of your job.</remarks>
+/// <remarks>Create a context yourself to unit test your job. Such a context does not report anywhere.</remarks>
 public sealed class JobContext(DateTimeOffset occurrence, long fencingToken) : WorkContext(fencingToken)
 {
     private volatile bool isMarkedCompleted;
@@ -31,18 +32,18 @@ public sealed class JobContext(DateTimeOffset occurrence, long fencingToken) : W
     /// <summary>The time in the schedule, in UTC. It is the same in each attempt, so use it instead of the clock.</summary>
     public DateTimeOffset Occurrence => occurrence;
 
-    /// <summary>Counts the attempts of this occurrence, from 1. It also counts those that RxRaft has cancelled.</summary>
+    /// <summary>The number of this attempt within the occurrence, from 1. Attempts that RxRaft has cancelled count too.</summary>
     public int Attempt { get; init; } = 1;
 
-    /// <summary>The last occurrence that was completed, in UTC; null at first. Any since then were skipped or given up.</summary>
+    /// <summary>The last completed occurrence, in UTC; null if there is none. Any later occurrences were skipped or given up.</summary>
     public DateTimeOffset? LastCompleted { get; init; }
 
-    /// <summary>Whether an operator has asked for this run. The occurrence is then the time of that request.</summary>
+    /// <summary>Whether an operator has requested this execution. The occurrence is then the time of the request.</summary>
     public bool IsManual { get; init; }
 
     internal bool IsMarkedCompleted => isMarkedCompleted;
 
-    /// <summary>Says that all the work is done. The attempt then counts as completed when it ends, in whichever way. Thread-safe.</summary>
+    /// <summary>Reports that all the work is done. The attempt then counts as completed, no matter how it ends. Thread-safe.</summary>
     /// <remarks>
     /// Without this call, an attempt that returns after its cancellation is repeated, because it may have stopped halfway. Call it after
     /// your last write, if that write does not take the cancellation token.

@@ -19,8 +19,8 @@ internal abstract record JobInput
     /// <param name="IsUnhealthy">Whether the job is being taken from its owner because of the health check.</param>
     public sealed record Ended(Guid Holder, AttemptReport Report, bool IsUnhealthy = false) : JobInput;
 
-    /// <summary>The owner has released the job, has a new lease, or has let its lease expire. Only the last may be a death.</summary>
-    public sealed record OwnerLost(bool HasDied) : JobInput;
+    /// <summary>The owner has released the job, has a new lease, or has let its lease expire. Only the last may be a crash.</summary>
+    public sealed record OwnerLost(bool HasCrashed) : JobInput;
 
     /// <summary>A process whose lease has expired reports again.</summary>
     public sealed record Returned(Guid Holder) : JobInput;

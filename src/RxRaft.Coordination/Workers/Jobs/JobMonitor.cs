@@ -11,7 +11,7 @@ internal static class JobMonitor
     public static string? DescribeOverdue(WorkerTable table) => Describe(table, job => job.IsOverdue, job =>
         $"was due at {Dates.Format(job.FirstOpen ?? job.Cursor)}, "
         + (job.Current?.Attempt is not { } attempt
-            ? "and has not started: start a process that has it, restart one whose earlier run hangs, or run rxraft jobs remove"
+            ? "and has not started: start a process that has it, restart one whose earlier attempt hangs, or run rxraft jobs remove"
             : job.IsDue ? "and waits for a process to repeat it: start one that has the job, if none is running"
             : $"and has not completed: see the log of {attempt.Process}"));
 

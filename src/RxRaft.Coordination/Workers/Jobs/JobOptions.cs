@@ -10,30 +10,30 @@ public sealed class JobOptions : WorkOptions
     /// </remarks>
     public int MaxAttempts { get; set; } = 10;
 
-    /// <summary>The wait after the first attempt that throws. It doubles with each further one. At least 1 s. Default: 10 s.</summary>
-    /// <remarks>If the next occurrence becomes due meanwhile, the failed one is given up, and the next one runs.</remarks>
+    /// <summary>The wait after the first attempt that throws. It doubles with each further failure. At least 1 s. Default: 10 s.</summary>
+    /// <remarks>If the next occurrence becomes due during the wait, the failed occurrence is given up, and the next one runs.</remarks>
     public TimeSpan MinBackoff { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The longest of those waits. From <see cref="MinBackoff"/> to 366 days. Default: 30 minutes.</summary>
+    /// <summary>The longest wait between two attempts. From <see cref="MinBackoff"/> to 366 days. Default: 30 minutes.</summary>
     public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromMinutes(30);
 
-    /// <summary>No attempt starts later than this after its occurrence. 10 s to 366 days. Default: no limit.</summary>
+    /// <summary>How long after its scheduled time an attempt may still start. From 10 s to 366 days. Default: no limit.</summary>
     /// <remarks>
-    /// The occurrence is then skipped, or given up if it has begun. Both raise <see cref="WorkerAlarms.JobFailing"/>.
+    /// After the deadline, the occurrence is skipped, or given up if it has begun. Both raise <see cref="WorkerAlarms.JobFailing"/>.
     /// See <c>startingDeadlineSeconds</c> in Kubernetes.
     /// </remarks>
     public TimeSpan? StartingDeadline { get; set; }
 
     /// <summary>
-    /// If an occurrence has not ended this long after its first attempt began, <see cref="WorkerAlarms.JobOverdue"/> is raised. The run
-    /// continues. 1 s to 366 days. Default: the time to the next occurrence, but at least a minute and at most an hour.
+    /// If an occurrence has not ended this long after its first attempt began, <see cref="WorkerAlarms.JobOverdue"/> is raised. The attempt
+    /// continues. From 1 s to 366 days. Default: the time to the next occurrence, but at least a minute and at most an hour.
     /// </summary>
     public TimeSpan? MaxDuration { get; set; }
 
     /// <summary>When the host stops, a running attempt has this long before its token is cancelled. 0 to 1 day. Default: 20 s.</summary>
     /// <remarks>
-    /// The hosted services stop only afterwards. At most two thirds of the host's <c>ShutdownTimeout</c> are used, so that they have time
-    /// too. A lost lease cancels the token at once.
+    /// The hosted services stop only after the grace period. It uses at most two thirds of the host's <c>ShutdownTimeout</c>, so that those
+    /// services have time too. A lost lease cancels the token at once.
     /// </remarks>
     public TimeSpan GracePeriod { get; set; } = TimeSpan.FromSeconds(20);
 }

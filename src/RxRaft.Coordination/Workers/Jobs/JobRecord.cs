@@ -3,49 +3,49 @@ using System.Text.Json.Serialization;
 
 namespace RxRaft.Coordination;
 
-/// <summary>How an occurrence of a job has ended, or several in a row that were skipped. Times are the cluster's, in UTC.</summary>
+/// <summary>How one occurrence of a job has ended, or several skipped occurrences in a row. Times come from the cluster, in UTC.</summary>
 public sealed record JobRecord
 {
     /// <summary>The time in the schedule; the first one if there are several.</summary>
     public required DateTimeOffset Occurrence { get; init; }
 
-    /// <summary>Each occurrence has exactly one.</summary>
+    /// <summary>How the occurrence has ended. Each occurrence has exactly one outcome.</summary>
     public required JobOutcome Outcome { get; init; }
 
-    /// <summary>Why it was given up or skipped.</summary>
+    /// <summary>Why the occurrence was given up or skipped.</summary>
     public JobReason Reason { get; init; }
 
-    /// <summary>When the cluster has decided that. It is later than the end of the run if the cluster was down.</summary>
+    /// <summary>When the cluster recorded the outcome. If the cluster was down, this is later than the end of the attempt.</summary>
     public required DateTimeOffset RecordedAt { get; init; }
 
     /// <summary>The last occurrence that this record stands for, inclusive.</summary>
     public required DateTimeOffset LastOccurrence { get; init; }
 
-    /// <summary>The number of those occurrences. Counting stops at 10,000.</summary>
+    /// <summary>The number of occurrences that this record stands for. Counting stops at 10,000.</summary>
     public int Count { get; init; } = 1;
 
-    /// <summary>Whether an operator has asked for the run, outside of the schedule.</summary>
+    /// <summary>Whether an operator has requested the execution, outside of the schedule.</summary>
     public bool IsManual { get; init; }
 
     /// <summary>The number of attempts, including those that RxRaft has cancelled.</summary>
     public int Attempts { get; init; }
 
-    /// <summary>When the first attempt began; null without one.</summary>
+    /// <summary>When the first attempt began; null if there was no attempt.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 
     /// <summary>How long the last attempt took. If its process has crashed, this includes the time until its lease expired.</summary>
     public TimeSpan Duration { get; init; }
 
-    /// <summary>The process of the last attempt; null without one.</summary>
+    /// <summary>The process of the last attempt; null if there was no attempt.</summary>
     public string? Process { get; init; }
 
     /// <summary>The type of the latest exception, or another cause of a failed attempt; null if none has failed.</summary>
     public string? Error { get; init; }
 
-    /// <summary>The operator who has skipped it, has paused the job, or has asked for the run; otherwise null.</summary>
+    /// <summary>The operator who skipped the occurrence, paused the job, or requested the execution; otherwise null.</summary>
     public string? Author { get; init; }
 
-    /// <summary>Says the outcome and its reason in English, such as <c>skipped (paused by ada)</c>.</summary>
+    /// <summary>Describes the outcome and its reason in English, such as <c>skipped (paused by ada)</c>.</summary>
     public string Describe() => Reason switch
     {
         JobReason.None => "completed",
@@ -66,10 +66,10 @@ public enum JobOutcome
     /// <summary>An attempt has succeeded.</summary>
     Completed,
 
-    /// <summary>It has begun, and no attempt has succeeded.</summary>
+    /// <summary>The occurrence has begun, but no attempt has succeeded.</summary>
     GivenUp,
 
-    /// <summary>It has not begun, or an operator has ended it.</summary>
+    /// <summary>The occurrence has not begun, or an operator has ended it.</summary>
     Skipped,
 }
 
@@ -77,26 +77,26 @@ public enum JobOutcome
 [JsonConverter(typeof(JsonStringEnumConverter<JobReason>))]
 public enum JobReason
 {
-    /// <summary>It was completed.</summary>
+    /// <summary>There is no reason, because the occurrence was completed.</summary>
     None,
 
-    /// <summary>It has failed <see cref="JobOptions.MaxAttempts"/> times. A manual run of a paused job has only one attempt.</summary>
+    /// <summary><see cref="JobOptions.MaxAttempts"/> attempts have failed. A manual execution of a paused job has one attempt.</summary>
     NoAttemptsLeft,
 
-    /// <summary>It had failed, and a later occurrence was due before its next attempt.</summary>
+    /// <summary>The occurrence had failed, and a later occurrence was due before its next attempt.</summary>
     Superseded,
 
     /// <summary>Its <see cref="JobOptions.StartingDeadline"/> had passed.</summary>
     TooLate,
 
-    /// <summary>A later occurrence was due, or a later manual run had completed, before it could start.</summary>
-    /// <remarks>After a restore, it may have run in the history that was lost.</remarks>
+    /// <summary>Before the occurrence could start, a later occurrence was due, or a later manual execution had completed.</summary>
+    /// <remarks>After a restore, the occurrence may have run in the history that was lost.</remarks>
     Missed,
 
     /// <summary>The job was paused.</summary>
     Paused,
 
-    /// <summary>An operator has skipped it.</summary>
+    /// <summary>An operator has skipped the occurrence.</summary>
     Operator,
 }
 
@@ -104,57 +104,57 @@ public enum JobReason
 [JsonConverter(typeof(JsonStringEnumConverter<JobPhase>))]
 public enum JobPhase
 {
-    /// <summary>It waits for its next occurrence.</summary>
+    /// <summary>The job waits for its next occurrence.</summary>
     Waiting,
 
-    /// <summary>It waits for a process that has the job.</summary>
+    /// <summary>An occurrence is due, and waits for a process that has the job.</summary>
     Due,
 
-    /// <summary>An attempt runs.</summary>
+    /// <summary>An attempt is running.</summary>
     Running,
 
-    /// <summary>It waits for the end of a backoff.</summary>
+    /// <summary>The job waits for the end of a backoff.</summary>
     Retrying,
 
     /// <summary>No attempt starts, unless an operator asks for one.</summary>
     Paused,
 }
 
-/// <summary>A job, as operators see it. Times are the cluster's, in UTC.</summary>
+/// <summary>A job, as operators see it. Times come from the cluster, in UTC.</summary>
 public sealed record JobStatus
 {
-    /// <summary>As it was passed to <c>AddJob</c>.</summary>
+    /// <summary>The name that was passed to <c>AddJob</c>.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The schedule of its latest owner.</summary>
+    /// <summary>The cron expression of the job's latest owner.</summary>
     public required string Cron { get; init; }
 
-    /// <summary>The id of that schedule's zone.</summary>
+    /// <summary>The id of the schedule's time zone.</summary>
     public required string TimeZone { get; init; }
 
-    /// <summary>What it is doing.</summary>
+    /// <summary>What the job is doing.</summary>
     public required JobPhase Phase { get; init; }
 
     /// <summary>The latest 30 records, oldest first.</summary>
     public required IReadOnlyList<JobRecord> History { get; init; }
 
-    /// <summary>The first occurrence that has not ended: it may be running, due or ahead.</summary>
-    /// <remarks>Null in the moment of the declaration, and while the job is paused unless an occurrence has begun.</remarks>
+    /// <summary>The first occurrence that has not ended. It may be running, due, or in the future.</summary>
+    /// <remarks>Null while the job is being declared. Also null while the job is paused, unless an occurrence has begun.</remarks>
     public DateTimeOffset? Occurrence { get; init; }
 
-    /// <summary>Whether an operator has said that this occurrence is to be skipped when its time comes.</summary>
+    /// <summary>Whether an operator has asked to skip this occurrence when its time comes.</summary>
     public bool WillSkip { get; init; }
 
     /// <summary>The number of attempts that this occurrence has had.</summary>
     public int Attempts { get; init; }
 
-    /// <summary>When the first of those began; null without one.</summary>
+    /// <summary>When the first attempt of this occurrence began; null if there was no attempt.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 
-    /// <summary>The process of the latest of those; null without one.</summary>
+    /// <summary>The process of the latest attempt of this occurrence; null if there was no attempt.</summary>
     public string? Process { get; init; }
 
-    /// <summary>The type of its latest exception, or another cause of a failed attempt; null if none has failed.</summary>
+    /// <summary>The type of the latest exception, or another cause of a failed attempt; null if no attempt has failed.</summary>
     public string? Error { get; init; }
 
     /// <summary>The end of the backoff, in the phase <see cref="JobPhase.Retrying"/>; otherwise null.</summary>
@@ -166,13 +166,13 @@ public sealed record JobStatus
     /// <summary>The last occurrence that was completed; null if there is none.</summary>
     public DateTimeOffset? LastCompleted { get; init; }
 
-    /// <summary>Whether it raises <see cref="WorkerAlarms.JobOverdue"/>.</summary>
+    /// <summary>Whether the job raises <see cref="WorkerAlarms.JobOverdue"/>.</summary>
     public bool IsOverdue { get; init; }
 
-    /// <summary>Whether it raises <see cref="WorkerAlarms.JobFailing"/>.</summary>
+    /// <summary>Whether the job raises <see cref="WorkerAlarms.JobFailing"/>.</summary>
     public bool IsFailing { get; init; }
 
-    /// <summary>Says its phase and its problems in English, such as <c>running, attempt 2, overdue</c>.</summary>
+    /// <summary>Describes the job's phase and problems in English, such as <c>running, attempt 2, overdue</c>.</summary>
     public string Describe() => $"{Phase}".ToLowerInvariant()
         + (Phase == JobPhase.Running && Attempts > 1 ? $", attempt {Attempts}" : "")
         + (RetryAt is { } retry ? $" at {Dates.Format(retry)}" : "")

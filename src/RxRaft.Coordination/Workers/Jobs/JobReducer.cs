@@ -4,7 +4,7 @@ using Next = RxRaft.Decision<RxRaft.Coordination.JobState, RxRaft.Coordination.J
 namespace RxRaft.Coordination;
 
 /// <summary>All rules of a job. Each occurrence since its declaration ends in exactly one record: completed, given up or skipped.</summary>
-/// <remarks>The models are the schedules of Temporal, and Kubernetes' CronJob. A run is three steps: a tick, a start and an end.</remarks>
+/// <remarks>The models are the schedules of Temporal, and Kubernetes' CronJob. An execution is a tick, a start and an end.</remarks>
 internal static class JobReducer
 {
     private const string CloneAuthor = "a restore under another name";
@@ -28,12 +28,12 @@ internal static class JobReducer
                 ? current.AdvanceCursor(ready.Calendar!, ready.Definition, until: job.Clock).Then(passed => passed.Dispatch(ready))
                 : current,
             JobInput.Ended ended => current.End(ended),
-            JobInput.OwnerLost(var hasDied) => current.LoseOwner(hasDied),
-            JobInput.Returned(var holder) => current with { Failures = current.Failures?.WithoutDeath(holder) },
+            JobInput.OwnerLost(var hasCrashed) => current.LoseOwner(hasCrashed),
+            JobInput.Returned(var holder) => current with { Failures = current.Failures?.WithoutCrash(holder) },
             JobInput.Requested(var action, var author) => current.ApplyAction(action, author),
 
             // A clone that ran its jobs would send the real invoices again.
-            JobInput.Restored(var isClone) => current.LoseOwner(hasDied: false).Then(one => isClone ? one.Pause(CloneAuthor) : one),
+            JobInput.Restored(var isClone) => current.LoseOwner(hasCrashed: false).Then(one => isClone ? one.Pause(CloneAuthor) : one),
             _ => throw Unreachable.Case(input),
         };
         var dueSince = state.IsDue ? Dates.Min(state.DueSince ?? now, now) : default(DateTimeOffset?);
@@ -84,7 +84,7 @@ internal static class JobReducer
         _ when job.Failures?.HeldUntil > job.Clock => job,
         { Current: null, Queued: null } => job,
 
-        // A manual run has covered it.
+        // A manual execution has covered it.
         { Current: null, Queued: { } queued } when queued <= job.LastCompleted => job.SkipQueued(JobReason.Missed),
         { Current: null, Queued: { } queued } => (job with { Current = new(queued), Queued = null }).Dispatch(ready),
         { Current: { } run } when run.Failures >= job.Definition.MaxAttempts =>
@@ -127,12 +127,12 @@ internal static class JobReducer
         if ((attempt.Holder, attempt.Token) != (input.Holder, report.Token)) return job;
 
         var reported = run with { Attempt = attempt with { Phase = AttemptPhase.Reported, Duration = report.Duration } };
-        var ended = attempt.Phase == AttemptPhase.Dead ? job.TakeBackDeath(reported) : job with { Current = reported };
+        var ended = attempt.Phase == AttemptPhase.Crashed ? job.TakeBackCrash(reported) : job with { Current = reported };
         return report.Outcome switch
         {
             AttemptOutcome.Completed => ended.Complete(run.Occurrence),
-            AttemptOutcome.Failed when job.IsRunning => ended.Fail(report.Error, hasDied: false).With(new JobEffect.Move()),
-            AttemptOutcome.Failed => ended.Fail(report.Error, hasDied: false),
+            AttemptOutcome.Failed when job.IsRunning => ended.Fail(report.Error, hasCrashed: false).With(new JobEffect.Move()),
+            AttemptOutcome.Failed => ended.Fail(report.Error, hasCrashed: false),
             AttemptOutcome.Interrupted => ended,
             _ => throw Unreachable.Case(report.Outcome),
         };
@@ -145,35 +145,36 @@ internal static class JobReducer
         return (job with { Failures = null, TooLate = null, LastCompleted = last }).EndOccurrence(JobOutcome.Completed, JobReason.None);
     }
 
-    private static JobState TakeBackDeath(this JobState job, OpenOccurrence run) => job with
+    private static JobState TakeBackCrash(this JobState job, OpenOccurrence run) => job with
     {
         Current = run with { Failures = run.Failures - 1, Error = run.Failures > 1 ? run.Error : null },
-        Failures = job.Failures?.WithoutDeath(run.Attempt!.Holder),
+        Failures = job.Failures?.WithoutCrash(run.Attempt!.Holder),
     };
 
-    private static Next LoseOwner(this JobState job, bool hasDied)
+    private static Next LoseOwner(this JobState job, bool hasCrashed)
     {
         if (job.Current is not { Attempt: { Phase: AttemptPhase.Running } attempt } run) return job;
 
-        var lost = attempt with { Phase = hasDied ? AttemptPhase.Dead : AttemptPhase.Cancelled, Duration = attempt.GetDuration(job.Clock) };
+        var phase = hasCrashed ? AttemptPhase.Crashed : AttemptPhase.Cancelled;
+        var lost = attempt with { Phase = phase, Duration = attempt.GetDuration(job.Clock) };
         var rest = job with { Current = run with { Attempt = lost } };
-        return hasDied ? rest.Fail(CrashLoop.Error, hasDied: true) : rest;
+        return hasCrashed ? rest.Fail(CrashLoop.Error, hasCrashed: true) : rest;
     }
 
-    /// <remarks>An exception delays only its occurrence. Deaths delay the whole job: the next occurrence may be as deadly.</remarks>
-    private static Next Fail(this JobState job, string error, bool hasDied)
+    /// <remarks>An exception delays only its occurrence. Crashes delay the whole job: the next occurrence may crash too.</remarks>
+    private static Next Fail(this JobState job, string error, bool hasCrashed)
     {
-        var (run, now, before) = (job.Current!, job.Clock, job.Failures ?? new(job.Clock, job.Clock, error, Exceptions: 0, Deaths: []));
+        var (run, now, before) = (job.Current!, job.Clock, job.Failures ?? new(job.Clock, job.Clock, error, Exceptions: 0, Crashes: []));
         var count = run.Failures + 1;
-        var deaths = hasDied ? CrashLoop.AddDeath(before.Deaths, run.Attempt!.Holder, run.Attempt.Duration) : [];
-        var hold = CrashLoop.GetBackoff(deaths.Count, run.Attempt!.Duration);
-        var retryAt = hasDied ? default(DateTimeOffset?) : now + job.Definition.GetBackoff(count);
+        var crashes = hasCrashed ? CrashLoop.AddCrash(before.Crashes, run.Attempt!.Holder, run.Attempt.Duration) : [];
+        var hold = CrashLoop.GetBackoff(crashes.Count, run.Attempt!.Duration);
+        var retryAt = hasCrashed ? default(DateTimeOffset?) : now + job.Definition.GetBackoff(count);
         var failures = before with
         {
             Last = now,
             Error = error,
-            Exceptions = before.Exceptions + (hasDied ? 0 : 1),
-            Deaths = deaths,
+            Exceptions = before.Exceptions + (hasCrashed ? 0 : 1),
+            Crashes = crashes,
             HeldUntil = hold > TimeSpan.Zero ? now + hold : default,
         };
         var failed = job with
@@ -182,14 +183,14 @@ internal static class JobReducer
             Failures = failures,
         };
 
-        // After a death, the next owner gives it up, because a report may still come. A manual run must not wait for a pause to end.
-        var isLast = (!hasDied && count >= job.Definition.MaxAttempts) || (run.Author is not null && job.PausedBy is not null);
+        // After a crash, the next owner gives it up, because a report may still come. A manual one must not wait for a pause to end.
+        var isLast = (!hasCrashed && count >= job.Definition.MaxAttempts) || (run.Author is not null && job.PausedBy is not null);
         return isLast ? failed.GiveUp(JobReason.NoAttemptsLeft) : failed;
     }
 
     private static Next GiveUp(this JobState job, JobReason reason)
     {
-        var failures = job.Failures ?? new(job.Clock, job.Clock, "an interruption", Exceptions: 0, Deaths: []);
+        var failures = job.Failures ?? new(job.Clock, job.Clock, "an interruption", Exceptions: 0, Crashes: []);
         return (job with { Failures = failures with { HasGivenUp = true } }).EndOccurrence(JobOutcome.GivenUp, reason);
     }
 

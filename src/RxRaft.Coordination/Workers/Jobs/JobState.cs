@@ -40,7 +40,7 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
 
     public DateTimeOffset? LastCompleted { get; init; }
 
-    /// <summary>The latest occurrence that was skipped as too late, until a run completes or an operator accepts the loss.</summary>
+    /// <summary>The latest occurrence that was skipped as too late, until an attempt completes or an operator accepts the loss.</summary>
     public DateTimeOffset? TooLate { get; init; }
 
     /// <summary>Null unless the job is due.</summary>
@@ -143,7 +143,7 @@ internal readonly record struct JobReview(DateTimeOffset Time, string Group) : I
 }
 
 /// <summary>The answer to a command of a process for its job.</summary>
-/// <param name="Run">The run whose attempt the process is to make; null for none.</param>
+/// <param name="Run">The occurrence whose attempt the process is to make; null for none.</param>
 /// <param name="Recorded">What this command has added to the history.</param>
 internal sealed record JobAnswer(JobPosition Position, OpenOccurrence? Run, DateTimeOffset? LastCompleted, Arr<JobRecord> Recorded)
 {

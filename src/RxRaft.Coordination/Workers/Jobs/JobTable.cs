@@ -75,15 +75,15 @@ internal static class JobTable
         Replace(current, job.Key, job.Value.Step(new JobInput.Restored(isClone), job.Value.Clock).State));
 
     /// <summary>Tells the job of a group, if it is one, that an ownership has ended.</summary>
-    public static void LoseOwner(WorkerEditor table, string group, bool hasDied)
+    public static void LoseOwner(WorkerEditor table, string group, bool hasCrashed)
     {
-        if (table.HasRunningJob(group)) table.Step(group, new JobInput.OwnerLost(hasDied));
+        if (table.HasRunningJob(group)) table.Step(group, new JobInput.OwnerLost(hasCrashed));
     }
 
     /// <summary>Tells the job of a group, if it is one, that a process lives.</summary>
-    public static void TakeBackDeaths(WorkerEditor table, string group, Guid holder)
+    public static void TakeBackCrashes(WorkerEditor table, string group, Guid holder)
     {
-        if (table.State.Jobs.GetValueOrDefault(group)?.Failures?.Deaths.Contains(holder) == true)
+        if (table.State.Jobs.GetValueOrDefault(group)?.Failures?.Crashes.Contains(holder) == true)
             table.Step(group, new JobInput.Returned(holder));
     }
 

@@ -5,7 +5,7 @@ namespace RxRaft.Coordination;
 /// <summary>The occurrence at which a job is working, from its first attempt to its record.</summary>
 internal sealed record OpenOccurrence(DateTimeOffset Occurrence)
 {
-    /// <summary>The operator who has asked for this run; null if it is one of the schedule.</summary>
+    /// <summary>The operator who has asked for this execution; null if it is one of the schedule.</summary>
     public string? Author { get; init; }
 
     /// <summary>Whether an operator wants an attempt now, in spite of a pause, a deadline or a later occurrence.</summary>
@@ -62,15 +62,15 @@ internal enum AttemptPhase
     Cancelled = 1,
 
     /// <summary>The lease of its process has expired. A report would show that the process was only cut off.</summary>
-    Dead = 2,
+    Crashed = 2,
 
     Reported = 3,
 }
 
 /// <summary>The failed attempts of a job since its latest completed one, over all occurrences.</summary>
 /// <param name="Exceptions">The number of those that have thrown, or have missed their progress timeout.</param>
-/// <param name="Deaths">The processes of the latest ones, if these have died in a row.</param>
-internal sealed record JobFailures(DateTimeOffset Since, DateTimeOffset Last, string Error, int Exceptions, ImmutableList<Guid> Deaths)
+/// <param name="Crashes">The processes of the latest ones, if these have crashed in a row.</param>
+internal sealed record JobFailures(DateTimeOffset Since, DateTimeOffset Last, string Error, int Exceptions, ImmutableList<Guid> Crashes)
 {
     /// <summary>Whether an occurrence has been given up for good, and not just left to the next one.</summary>
     public bool HasGivenUp { get; init; }
@@ -78,12 +78,13 @@ internal sealed record JobFailures(DateTimeOffset Since, DateTimeOffset Last, st
     /// <summary>Until then no attempt starts, of any occurrence.</summary>
     public DateTimeOffset HeldUntil { get; init; }
 
-    public bool NeedsAlarm() => HasGivenUp || Deaths.Count >= CrashLoop.MinDeaths || FailureStreak.NeedsAlarm(Exceptions, Last - Since);
+    public bool NeedsAlarm() => HasGivenUp || Crashes.Count >= CrashLoop.MinCrashes || FailureStreak.NeedsAlarm(Exceptions, Last - Since);
 
     public JobFailures WithoutHold() => this with { HeldUntil = default };
 
-    /// <summary>Takes back the death of a process that has reported again.</summary>
-    public JobFailures WithoutDeath(Guid holder) => Deaths.Contains(holder) ? WithoutHold() with { Deaths = Deaths.Remove(holder) } : this;
+    /// <summary>Takes back the crash of a process that has reported again.</summary>
+    public JobFailures WithoutCrash(Guid holder) =>
+        Crashes.Contains(holder) ? WithoutHold() with { Crashes = Crashes.Remove(holder) } : this;
 }
 
 /// <summary>All occurrences of a job up to a time, inclusive, are to be skipped.</summary>

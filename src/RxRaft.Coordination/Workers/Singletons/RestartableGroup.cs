@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RxRaft.Coordination;
 
-/// <summary>Singleton services with a new instance for each run. Each fails and restarts by itself, and all move together.</summary>
+/// <summary>Singleton services with a new instance for each execution. Each fails and restarts by itself, and all move together.</summary>
 internal sealed class RestartableGroup(IServiceProvider provider, string name) : SingletonGroup(provider, name), IProxyTarget
 {
     private readonly IServiceScopeFactory scopes = provider.GetRequiredService<IServiceScopeFactory>();
@@ -39,7 +39,10 @@ internal sealed class RestartableGroup(IServiceProvider provider, string name) :
             Id, service.Options, context, () => scopes.RunAsync<IServiceProvider>(scope =>
             {
                 var lease = context.Lease with { Lost = lost.Token };
-                var run = new HostedServiceRun(service.Resolve(scope), context, lease, stopTimeout, Process.Time) { OnStarted = onStarted };
+                var run = new HostedServiceExecution(service.Resolve(scope), context, lease, stopTimeout, Process.Time)
+                {
+                    OnStarted = onStarted,
+                };
                 return run.RunAsync(end);
             }, context));
     }

@@ -29,7 +29,7 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
 
         var name = added.Name ?? services.GetRequiredService<IHostEnvironment>().ApplicationName;
         if (WorkerStateMachine.FindProblem(SingletonGroup.Prefix + name, partitions: 1, value: "").Case is string problem)
-            throw new InvalidOperationException($"Pass a name to AddSingletonService: that of the application does not fit. {problem}");
+            throw new InvalidOperationException($"Pass a name to AddSingletonService: the application's name is not valid. {problem}");
 
         if (!groups.TryGetValue(name, out var group))
             group = groups[name] = added.OnLeaseLost == OnLeaseLost.Restart

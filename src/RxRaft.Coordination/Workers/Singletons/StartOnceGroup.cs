@@ -227,7 +227,7 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
         Process.Exit(message, () => Workers.Services.Logger.ProcessExits(message), flushTime);
     }
 
-    /// <param name="failure">One that the run has not logged.</param>
+    /// <param name="failure">One that the execution has not logged.</param>
     private void StopHost(string reason, Exception? failure = null)
     {
         if (MayExit) Process.EnforceFailureExitCode();

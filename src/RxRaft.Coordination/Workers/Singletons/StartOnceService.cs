@@ -18,7 +18,7 @@ internal sealed class StartOnceService : IProxyTarget, IAsyncDisposable
     {
         (this.group, ProgressTimeout) = (group, registration.Options.ProgressTimeout);
         Context = new(() => group.FencingToken, group.CountProgress, group.Fail);
-        scope = scopes.CreateRunScope(Context);
+        scope = scopes.CreateExecutionScope(Context);
         instance = registration.Resolve(scope.ServiceProvider);
     }
 

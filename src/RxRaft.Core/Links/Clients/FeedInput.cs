@@ -41,6 +41,6 @@ internal abstract record FeedEffect
     /// <summary>Allows the node to send so many more messages.</summary>
     public sealed record Grant(int Credit) : FeedEffect;
 
-    /// <summary>Ends the feed, after the messages that have arrived.</summary>
+    /// <summary>Ends the change feed, after the messages that have arrived.</summary>
     public sealed record Fail(RequestOutcome.Rejected Rejection) : FeedEffect;
 }

@@ -25,10 +25,10 @@ internal abstract record FeedPhase
     }
 }
 
-/// <summary>Decides at which node one subscription to the feed continues, and how much that node may send.</summary>
+/// <summary>Decides at which node one subscription to the change feed continues, and how much that node may send.</summary>
 /// <remarks>It asks the nodes in rounds, from the best to the worst, and accepts a reset only when none has the commands.</remarks>
 /// <param name="Route">The connections of the client.</param>
-/// <param name="MaxSilence">A node that sends nothing for this time, not even a mark, is behind or has no leader.</param>
+/// <param name="MaxSilence">A node that sends nothing for this time, not even its position, is behind or has no leader.</param>
 /// <param name="Random">The source of the jitter.</param>
 internal sealed record FeedRoute(ClientRoute Route, TimeSpan MaxSilence, Randomness Random) : IReducer<FeedRoute, FeedInput, FeedEffect>
 {

@@ -48,7 +48,7 @@ internal sealed record RedialPace(DialOptions Options, Randomness Random)
     public RedialPace OnAttemptStarted(MonotonicTime now) => AllowAttemptAt(now + Options.ProbeInterval.IfNone(TimeSpan.Zero));
 
     /// <remarks>
-    /// Unlike a lost request to connect, a handshake costs the other side processor time. If it is slower than these attempts, it would
+    /// Unlike a lost request to connect, a handshake costs the other side CPU time. If it is slower than these attempts, it would
     /// only ever get to those that have already timed out.
     /// </remarks>
     public RedialPace OnHandshakeStarted(MonotonicTime now)

@@ -19,7 +19,7 @@ internal sealed record FailureTolerance(
     /// <summary>The members that are known to have run a moment ago. The advice must not be to remove them.</summary>
     public NodeIds Running { get; init; } = [];
 
-    /// <summary>The voters that each voter with <see cref="VoterProblem.CutOff"/> cannot reach.</summary>
+    /// <summary>The voters that each voter with <see cref="VoterProblem.Partitioned"/> cannot reach.</summary>
     private Map<Ascending<NodeId>, NodeId, NodeIds> MissingLinks { get; init; } = [];
 
     /// <summary>Returns the view of one node; none if it has no leader, or no configuration yet.</summary>
@@ -47,7 +47,7 @@ internal sealed record FailureTolerance(
     /// <summary>Counts a voter as unavailable if it cannot reach an available one. No election can rely on both.</summary>
     public FailureTolerance WithMissingLinks(NodeId node, NodeIds unreachable) =>
         IsAvailable(node) && unreachable.Filter(IsAvailable) is { IsEmpty: false } missing
-            ? WithProblem(node, VoterProblem.CutOff) with { MissingLinks = MissingLinks.AddOrUpdate(node, missing) }
+            ? WithProblem(node, VoterProblem.Partitioned) with { MissingLinks = MissingLinks.AddOrUpdate(node, missing) }
             : this;
 
     /// <summary>Says how many failures the cluster can take. If that is reduced, also why, and what to do.</summary>
@@ -98,7 +98,7 @@ internal sealed record FailureTolerance(
         VoterProblem.Stopping => "is stopping",
         VoterProblem.Damaged => "has a damaged log, and could not start again",
         VoterProblem.Slow => "runs, but is too slow to report its status",
-        VoterProblem.CutOff => $"cannot reach {TextFormat.Nodes(MissingLinks.Find(voter).IfNone(NodeSet.Empty))}",
+        VoterProblem.Partitioned => $"cannot reach {TextFormat.Nodes(MissingLinks.Find(voter).IfNone(NodeSet.Empty))}",
         _ => throw Unreachable.Case(problem),
     };
 }

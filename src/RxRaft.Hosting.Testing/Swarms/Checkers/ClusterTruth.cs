@@ -25,8 +25,8 @@ internal sealed class ClusterTruth(Site site)
     /// <summary>Returns the best result that the readiness check of a process may have.</summary>
     public HealthStatus GetBestReadiness(SwarmProcess process)
     {
-        var connected = site.Members.FindAll(node => !IsCutOff(node));
-        if (connected.Count < Majority || IsCutOff(process) || HasStoppedApplying(process)) return HealthStatus.Unhealthy;
+        var connected = site.Members.FindAll(node => !IsPartitioned(node));
+        if (connected.Count < Majority || IsPartitioned(process) || HasStoppedApplying(process)) return HealthStatus.Unhealthy;
         if (process is { IsNode: true, IsEnabled: false }) return HealthStatus.Unhealthy;
 
         var needsAttention = process.IsNode
@@ -45,9 +45,10 @@ internal sealed class ClusterTruth(Site site)
 
     private static bool IsShortOfSpace(SwarmProcess node) => node.Storage.Space.Value >= DiskSpace.Low;
 
-    private bool IsUnavailable(SwarmProcess node) => !node.IsEnabled || IsCutOff(node) || IsShortOfSpace(node) || HasStoppedApplying(node);
+    private bool IsUnavailable(SwarmProcess node) =>
+        !node.IsEnabled || IsPartitioned(node) || IsShortOfSpace(node) || HasStoppedApplying(node);
 
-    private bool IsCutOff(SwarmProcess process) =>
+    private bool IsPartitioned(SwarmProcess process) =>
         process is { IsEnabled: false, IsRunning: false } || process.Has(Faults.Pause) || process.Has(Faults.Partition)
         || (process.Has(Faults.Isolation) && (!process.IsNode || site.Members.Count > 1));
 }

@@ -22,7 +22,7 @@ internal sealed class LivenessChecker
 
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30), IdleLimit = TimeSpan.FromSeconds(90);
 
-    /// <summary>A partition stays away from its home for up to 15 minutes. Its progress may take 3 minutes there, and 3 at home.</summary>
+    /// <summary>A partition fails back after up to 15 minutes. Its progress may take 3 minutes before that, and 3 afterwards.</summary>
     private static readonly TimeSpan ReturnLimit = TimeSpan.FromMinutes(21);
 
     private readonly SwarmRun run;

@@ -3,7 +3,7 @@ namespace RxRaft.Testing;
 /// <summary>Compares what alarms and health checks say with what the swarm and the fakes know to be true.</summary>
 internal sealed class MonitoringChecker
 {
-    /// <summary>A minute, and time for a failover, after which the new leader counts its minute anew.</summary>
+    /// <summary>A minute, and time for a failover, after which the new leader starts its minute again.</summary>
     public static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(75);
 
     /// <summary>The alarm of work that reports nothing outlasts its cause by a call that times out, a backoff, and 3 minutes.</summary>

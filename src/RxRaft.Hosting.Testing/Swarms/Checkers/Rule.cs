@@ -2,7 +2,7 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>A named condition of one run.</summary>
+/// <summary>A named condition of one simulation.</summary>
 internal sealed class Rule
 {
     private readonly Func<bool> holds;
@@ -35,7 +35,7 @@ internal sealed class Rule
         }
     }
 
-    /// <summary>Evaluates the condition. An exception, such as that of an assertion, ends the run with a trace.</summary>
+    /// <summary>Evaluates the condition. An exception, such as that of an assertion, ends the simulation with a trace.</summary>
     public bool Holds(SwarmRun run)
     {
         try

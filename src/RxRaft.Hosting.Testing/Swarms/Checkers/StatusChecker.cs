@@ -84,8 +84,9 @@ internal sealed class StatusChecker(SwarmRun run)
     {
         if (status.FailureTolerance is not { } tolerance) return truth.MustServe ? "knows no leader" : null;
 
-        var ignoresCut = tolerance > 0 && tolerance == truth.MaxTolerance && Site.Members.Exists(node => node.Has(Faults.OneWayCut));
-        if (!IsRight(tolerance) || ignoresCut) return $"says: {status.ToleranceDescription}";
+        var ignoresPartition = tolerance > 0 && tolerance == truth.MaxTolerance
+            && Site.Members.Exists(node => node.Has(Faults.OneWayPartition));
+        if (!IsRight(tolerance) || ignoresPartition) return $"says: {status.ToleranceDescription}";
 
         var mayUpgrade = run.Rollout.HasBegun || Rollout.HasLowerLevel(status) || Site.HoldsUpgrades
             || Site.Members.Exists(node => node.HasNextLibrary && !truth.IsWell(node));     // the leader may not have heard of it

@@ -4,7 +4,7 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>Fails a run that would pass only because the application does nothing: its work never runs, or only logs errors.</summary>
+/// <summary>Fails a test that would pass only because the application does nothing: its work never runs, or only logs errors.</summary>
 internal sealed class WorkChecker
 {
     private const string ErrorRule = "no errors are logged while nothing fails";
@@ -43,9 +43,9 @@ internal sealed class WorkChecker
         if (!WaitUntil(() => !work.NeverRun.Any(), QuietTime + work.NeverRun.Count() * Deadlines.MaxTimePerGoal))
             Fail("registered work runs", work.NeverRun, "never ran. For a job or a singleton service, all nodes must call AddWorkers");
         if (!WaitUntil(() => !work.NeverCompleted.Any(), MaxJobTime))
-            Fail("each job completes", work.NeverCompleted, "did not complete in an hour. If nothing hangs, let the fakes be quicker");
+            Fail("each job completes", work.NeverCompleted, "did not complete in an hour. If nothing hangs, make the fakes faster");
 
-        // Setting the clocks for one job may have made another one overdue. If that alarm stays, the monitoring checker fails the run.
+        // Setting the clocks for one job may have made another one overdue. If that alarm stays, the monitoring checker fails the test.
         WaitUntil(() => run.Now >= quietAt && !run.Site.Members.Exists(HasJobAlarm), MaxJobTime);
     }
 

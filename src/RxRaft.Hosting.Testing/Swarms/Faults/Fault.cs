@@ -1,12 +1,14 @@
 namespace RxRaft.Testing;
 
-/// <summary>A kind of fault, or a procedure of an operator, that a seed may choose. <see cref="Faults"/> has the built-in ones.</summary>
+/// <summary>
+/// A kind of fault, or an operator's procedure, that a simulation may inject. <see cref="Faults"/> has the built-in kinds.
+/// </summary>
 public sealed record Fault
 {
     private readonly double? targetedWeight;
 
     /// <summary>Creates a fault of the application, such as a store that is down. It usually takes 1 to 25 s.</summary>
-    /// <param name="name">Its name in traces and statistics.</param>
+    /// <param name="name">The name of the fault in traces and statistics.</param>
     /// <param name="begin">Breaks a fake, and passes the repair to <see cref="Incident.OnEnd"/>.</param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public Fault(string name, Action<Incident> begin)
@@ -16,25 +18,32 @@ public sealed record Fault
         (Name, Begin) = (name, begin);
     }
 
-    /// <summary>Identifies it: faults with the same name are equal.</summary>
+    /// <summary>The name that identifies the fault. Faults with the same name are equal.</summary>
     public string Name { get; init; }
 
-    /// <summary>Selects the processes from which each incident takes one. By default null: it affects no single process.</summary>
+    /// <summary>
+    /// Selects the processes that the fault can affect. Each incident affects one of them. By default null: the fault does not affect a
+    /// particular process.
+    /// </summary>
     public Func<SwarmProcess, bool>? Targets { get; init; }
 
-    /// <summary>Whether it may continue while liveness is checked. By default false.</summary>
-    /// <remarks>With <see cref="Targets"/>, enough processes stay healthy. Without them, the rules must allow for the fault.</remarks>
+    /// <summary>Whether the fault may continue while liveness is checked. By default false.</summary>
+    /// <remarks>
+    /// If the fault has <see cref="Targets"/>, enough processes stay healthy. Otherwise your rules must tolerate the fault.
+    /// </remarks>
     public bool CanLast { get; init; }
 
-    /// <summary>How likely a seed chooses it, relative to others. By default 1.</summary>
+    /// <summary>How likely a seed is to choose this fault, relative to other faults. By default 1.</summary>
     /// <exception cref="ArgumentOutOfRangeException">It is not above 0.</exception>
     public double Weight
     {
         get;
-        init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(Weight), value, "It must be above 0");
+        init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(Weight), value, "The weight must be above 0");
     } = 1;
 
-    /// <summary>How likely it begins at a wait of the application's work, relative to other faults; 0 for never.</summary>
+    /// <summary>
+    /// How likely this fault is to be injected at an <c>await</c> in the application's work, relative to other faults; 0 for never.
+    /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">It is negative, or not finite.</exception>
     /// <remarks>
     /// By default 2 for your own faults. It is 6 for a pause, 3 for a kill, 1 for an isolation and a stop, and 0 for the other built-in
@@ -44,13 +53,16 @@ public sealed record Fault
     {
         get => targetedWeight ?? (IsBuiltIn ? 0 : 2);
         init => targetedWeight = value >= 0 && double.IsFinite(value) ? value
-            : throw new ArgumentOutOfRangeException(nameof(TargetedWeight), value, "It must be 0 or more");
+            : throw new ArgumentOutOfRangeException(nameof(TargetedWeight), value, "The weight must be finite, and 0 or more");
     }
 
     /// <summary>The alarms whose remedy is to end this fault, such as <see cref="AlarmKind.OutboxStuck"/>. By default none.</summary>
     public IReadOnlyList<AlarmKind> Alarms { get; init; } = [];
 
     internal Action<Incident> Begin { get; }
+
+    /// <summary>Seeds its random numbers instead of <see cref="Name"/>, so that known seeds keep their plans when it is renamed.</summary>
+    internal string? RandomKey { get; init; }
 
     /// <summary>Whether <see cref="Begin"/> is the whole fault, and advances the time. An operator does one at a time.</summary>
     internal bool IsProcedure { get; init; }

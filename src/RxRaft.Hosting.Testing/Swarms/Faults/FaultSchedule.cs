@@ -2,7 +2,7 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>Begins and ends the faults of a run.</summary>
+/// <summary>Begins and ends the faults of a simulation.</summary>
 internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
 {
     private static readonly TimeSpan MinLength = TimeSpan.FromMinutes(1), NoLimit = TimeSpan.FromDays(1);
@@ -49,7 +49,7 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
         PlayExtras(FaultPhase.Last);
     }
 
-    /// <summary>Waits for the time of a fault of a long run, and begins it.</summary>
+    /// <summary>Waits for the time of a fault of a long simulation, and begins it.</summary>
     /// <returns>Whether liveness can be checked while it lasts.</returns>
     public bool BeginRepeated(PlannedFault planned)
     {

@@ -2,13 +2,13 @@ using RxRaft.Coordination;
 
 namespace RxRaft.Testing;
 
-/// <summary>The faults of machines and the procedures of operators that a <see cref="Swarm"/> has built in.</summary>
+/// <summary>The built-in faults of machines, and procedures of operators, that a <see cref="Swarm"/> can inject.</summary>
 public static class Faults
 {
     private static readonly AlarmKind[] Unreachable = [AlarmKind.MemberUnreachable];
     private static readonly AlarmKind[] OutOfSpace = [AlarmKind.LowDiskSpace, AlarmKind.SnapshotFailed, AlarmKind.IncomingSnapshotDropped];
 
-    /// <summary>The machine of a process loses power, and is silent. Reports call this <c>crash</c>.</summary>
+    /// <summary>The machine of a process loses power, and is silent. Reports call this fault <c>crash</c>.</summary>
     public static Fault PowerOff { get; } =
         new("crash", MachineFaults.PowerOff) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
 
@@ -23,13 +23,15 @@ public static class Faults
     /// <summary>A node crashes between two effects of a step, or in a write.</summary>
     public static Fault CrashWithinStep { get; } = new("crash within a step", MachineFaults.CrashWithinStep);
 
-    /// <summary>A node is killed or cut off during a change of members, an upgrade, a transfer, or the receipt of a snapshot.</summary>
+    /// <summary>
+    /// A node is killed or isolated during a membership change, an upgrade, a leadership transfer, or while it receives a snapshot.
+    /// </summary>
     public static Fault TargetedAtRaft { get; } = new("fault targeted at Raft", MachineFaults.TargetRaft) { CanLast = true, Weight = 0.1 };
 
-    /// <summary>The leader hears nothing until its lease has ended, but mostly stays the leader. Its clients must reconnect.</summary>
+    /// <summary>The leader receives nothing until its lease has ended, but usually stays the leader. Its clients must reconnect.</summary>
     public static Fault Hiccup { get; } = new("hiccup", MachineFaults.InterruptLeader);
 
-    /// <summary>A process dies 1 to 4 s after each start.</summary>
+    /// <summary>A process is killed 1 to 4 s after each start.</summary>
     public static Fault CrashLoop { get; } = new("crash loop", MachineFaults.KillAfterEachStart)
     {
         Targets = _ => true,
@@ -54,7 +56,7 @@ public static class Faults
     public static Fault Suspend { get; } =
         new("suspend", MachineFaults.Suspend) { Targets = process => process is { IsNode: true, IsRunning: true, IsPaused: false } };
 
-    /// <summary>A process is cut off from all others.</summary>
+    /// <summary>A network partition separates a process from all other nodes and clients.</summary>
     public static Fault Isolation { get; } = new("isolation", MachineFaults.Isolate)
     {
         Targets = _ => true,
@@ -64,10 +66,10 @@ public static class Faults
         Alarms = Unreachable,
     };
 
-    /// <summary>Every few seconds, a process is cut off for about a second, or loses its connections between clients and nodes.</summary>
+    /// <summary>Every few seconds, a process is isolated for about a second, or loses its connections between clients and nodes.</summary>
     public static Fault FlappingNetwork { get; } = new("flapping network", MachineFaults.Flap) { Targets = _ => true, Weight = 2 };
 
-    /// <summary>A node is cut off from the other nodes, while clients reach both sides.</summary>
+    /// <summary>A network partition separates a node from the other nodes, while clients reach both sides.</summary>
     public static Fault Partition { get; } = new("network partition", MachineFaults.Partition)
     {
         Targets = process => process.IsNode,
@@ -76,9 +78,10 @@ public static class Faults
         IsPossible = HasThreeNodes,
     };
 
-    /// <summary>The links between a node and one or all others are cut in one direction.</summary>
-    public static Fault OneWayCut { get; } = new("one-way cut", MachineFaults.CutOneWay)
+    /// <summary>An asymmetric network partition: the links between a node and one or all others are blocked in one direction.</summary>
+    public static Fault OneWayPartition { get; } = new("one-way partition", MachineFaults.PartitionOneWay)
     {
+        RandomKey = "one-way cut",
         Targets = process => process.IsNode,
         CanLast = true,
         Alarms = Unreachable,
@@ -92,8 +95,10 @@ public static class Faults
     public static Fault SlowHandshakes { get; } =
         new("slow handshakes", MachineFaults.SlowDownHandshakes) { Targets = _ => true, CanLast = true };
 
-    /// <summary>A node is down, and its name leads clients to a younger cluster of the same application.</summary>
-    /// <remarks>It needs three nodes. With fewer addresses, a client that starts meanwhile cannot tell which cluster is meant.</remarks>
+    /// <summary>A node is down, and its host name leads clients to a newer cluster of the same application.</summary>
+    /// <remarks>
+    /// This fault needs three nodes. With fewer addresses, a client that starts meanwhile cannot tell which cluster is meant.
+    /// </remarks>
     public static Fault ReusedAddress { get; } = new("reused address", MachineFaults.ReuseAddress)
     {
         Targets = process => process.IsNode,
@@ -133,7 +138,7 @@ public static class Faults
         Alarms = [AlarmKind.TimeoutsTooShort, AlarmKind.WritesStalled],
     };
 
-    /// <summary>The state machines of a node hang. A restart ends that.</summary>
+    /// <summary>The state machines of a node hang. A restart ends the fault.</summary>
     public static Fault StalledApply { get; } =
         new("stalled Apply", MachineFaults.StallApply) { Targets = MachineFaults.HasStateMachine, CanLast = true };
 
@@ -149,14 +154,14 @@ public static class Faults
     public static Fault Burst { get; } =
         new("burst of requests", MachineFaults.SendBurst) { IsPossible = swarm => swarm.Requests is not [] };
 
-    /// <summary>The operator transfers the leadership, mostly to a node that has led before or has had a fault.</summary>
+    /// <summary>The operator transfers the leadership, usually to a node that has led before or has had a fault.</summary>
     public static Fault LeadershipTransfer { get; } = new("leadership transfer", incident => incident.Operator.Transfer(incident))
     {
         IsProcedure = true,
         IsPossible = HasThreeNodes,
     };
 
-    /// <summary>The operator transfers the leadership to a voter that has just been cut off, so the leader has to give up.</summary>
+    /// <summary>The operator transfers the leadership to a voter that has just been isolated, so the transfer fails.</summary>
     public static Fault FailedTransfer { get; } = new("failed transfer", incident => incident.Run.Operator.TransferToIsolated(incident))
     {
         IsProcedure = true,
@@ -170,14 +175,14 @@ public static class Faults
     /// <summary>The operator takes a snapshot at each node.</summary>
     public static Fault Snapshots { get; } = new("snapshots", incident => incident.Run.Operator.TakeSnapshots()) { IsProcedure = true };
 
-    /// <summary>A bit flips in the snapshot of a node, which often restarts with it.</summary>
+    /// <summary>A bit flips in the snapshot of a node. Often the node then restarts with that snapshot.</summary>
     public static Fault DamagedSnapshot { get; } =
         new("damaged snapshot", Disasters.DamageSnapshot) { IsProcedure = true, IsPossible = HasThreeNodes };
 
-    /// <summary>A running node finds a damaged file of its log, and the operator replaces it.</summary>
+    /// <summary>A running node finds a damaged file of its log, and the operator replaces the node.</summary>
     public static Fault DamagedLog { get; } = new("damaged log", Disasters.DamageLog) { IsProcedure = true, IsPossible = HasThreeNodes };
 
-    /// <summary>The operator restarts one process at a time, and asks before each node whether it may stop.</summary>
+    /// <summary>The operator restarts one process at a time, and checks before each node whether the node may stop.</summary>
     public static Fault RollingRestart { get; } =
         new("rolling restart", incident => incident.Run.Rollout.RestartEach()) { IsProcedure = true };
 
@@ -186,33 +191,35 @@ public static class Faults
         new("full restart", incident => incident.Run.Operator.RestartAll()) { IsProcedure = true };
 
     /// <summary>The operator adds a new voter, and removes an old one. Either may be down at first, or be a learner for a while.</summary>
-    /// <remarks>For a workload it requests random changes, often of several voters, and does not wait for them.</remarks>
+    /// <remarks>
+    /// With <see cref="Swarm.WithWorkload"/>, the operator requests random changes, often of several voters, and does not wait for them.
+    /// </remarks>
     public static Fault MemberChange { get; } = new("change of members", incident => incident.Operator.ChangeMembers(incident))
     {
         IsProcedure = true,
         CountSpareNodes = _ => 1,
     };
 
-    /// <summary>A node starts with an empty disk, and the operator replaces it.</summary>
+    /// <summary>A node starts with an empty disk, and the operator replaces the node.</summary>
     public static Fault LostDisk { get; } =
         new("lost disk", incident => Disasters.LoseDisk(incident, restoresImage: false)) { IsProcedure = true, IsPossible = HasThreeNodes };
 
     /// <summary>The operator deploys the next release with a held feature level, and then finishes the upgrade.</summary>
-    /// <remarks>An <c>UpgradeState</c> that throws fails the run, unless the fault lists <see cref="AlarmKind.UpgradeFailed"/>.</remarks>
+    /// <remarks>If <c>UpgradeState</c> throws, the test fails, unless the fault lists <see cref="AlarmKind.UpgradeFailed"/>.</remarks>
     public static Fault Upgrade { get; } = new("upgrade", incident => incident.Operator.Upgrade(incident)) { IsProcedure = true };
 
     /// <summary>The operator deploys the next release with a held feature level and rolls it back. Often an upgrade follows.</summary>
     public static Fault Rollback { get; } =
         new("rollback", incident => incident.Run.Rollout.RollBack(incident, holdsLevel: true)) { IsProcedure = true };
 
-    /// <summary>A <see cref="Rollback"/> without a held feature level, for a release that raises none.</summary>
+    /// <summary>A <see cref="Rollback"/> without a held feature level, for a release that raises no level.</summary>
     public static Fault RollbackWithoutHold { get; } =
         new("rollback without a hold", incident => incident.Run.Rollout.RollBack(incident, holdsLevel: false)) { IsProcedure = true };
 
     /// <summary>The operator takes a backup, and restores it some seconds later. See <see cref="Swarm.DataLosses"/>.</summary>
     public static Fault Restore { get; } = new("restore", Disasters.Restore) { IsProcedure = true };
 
-    /// <summary>All disks but one are lost, and the operator recovers from that one. See <see cref="Swarm.DataLosses"/>.</summary>
+    /// <summary>All disks but one are lost, and the operator recovers from the last disk. See <see cref="Swarm.DataLosses"/>.</summary>
     public static Fault Recovery { get; } = new("recovery", Disasters.Recover) { IsProcedure = true, IsPossible = HasThreeNodes };
 
     /// <summary>The operator restores a backup as a clone beside the cluster. See <see cref="Swarm.AlwaysInClone"/>.</summary>
@@ -227,7 +234,7 @@ public static class Faults
         new("busy links", MachineFaults.OccupyLinks) { Targets = process => process.IsNode, IsPossible = HasThreeNodes };
 
     /// <summary>The operator restarts the nodes with other timeouts.</summary>
-    /// <remarks>With hosts they are shorter than before. An application that sets its own timeouts keeps them.</remarks>
+    /// <remarks>In a simulation with hosts, the new timeouts are shorter. An application that sets its own timeouts keeps them.</remarks>
     public static Fault TimeoutChange { get; } = new("timeout change", DeploymentFaults.ChangeTimeouts) { IsProcedure = true };
 
     /// <summary>New nodes and one member start with a list of all nodes. With hosts, the operator later removes the new ones.</summary>
@@ -239,11 +246,11 @@ public static class Faults
         IsPossible = swarm => swarm.Nodes!.Count <= 3,
     };
 
-    /// <summary>Members, often a majority, start on blank disks, and later get their own back.</summary>
+    /// <summary>Some members, often a majority, start on blank disks, and later get their own disks back.</summary>
     public static Fault DetachedDisks { get; } =
         new("detached disks", DeploymentFaults.DetachDisks) { IsProcedure = true, IsPossible = HasThreeNodes };
 
-    /// <summary>A <see cref="LostDisk"/> is replaced by an old image of itself, which the other nodes must reject.</summary>
+    /// <summary>Like <see cref="LostDisk"/>, but the node starts on an old image of its disk, which the other nodes must reject.</summary>
     /// <remarks>If they could not detect the image, the disk is blank instead. To keep all disks, leave out both faults.</remarks>
     public static Fault OutdatedDisk { get; } = new("outdated disk", incident => Disasters.LoseDisk(incident, restoresImage: true))
     {
@@ -252,15 +259,18 @@ public static class Faults
     };
 
     /// <summary>The operator restarts the nodes with an imitation of a later version of RxRaft.</summary>
-    /// <remarks>Not in a run with a <see cref="Restore"/> or a <see cref="Clone"/>: this version cannot read its backups.</remarks>
+    /// <remarks>
+    /// A seed with a <see cref="Restore"/> or a <see cref="Clone"/> leaves this fault out, because this version cannot read the backups of
+    /// the later version.
+    /// </remarks>
     public static Fault LibraryUpgrade { get; } =
         new("library upgrade", DeploymentFaults.UpgradeLibrary) { IsProcedure = true, Conflicts = [Restore, Clone] };
 
-    /// <summary>The faults of a new swarm: those that lose no data, and need no second release.</summary>
+    /// <summary>The faults of a new <see cref="Swarm"/>. They lose no data, and need no second release.</summary>
     public static IReadOnlyList<Fault> Default { get; } =
     [
-        PowerOff, KillProcess, Stop, CrashWithinStep, Outage, Pause, Suspend, Isolation, Partition, OneWayCut, LossyNetwork, SlowHandshakes,
-        SlowDisk, WrongClock, LeadershipTransfer, Snapshots, RollingRestart, FullRestart, MemberChange, LostDisk,
+        PowerOff, KillProcess, Stop, CrashWithinStep, Outage, Pause, Suspend, Isolation, Partition, OneWayPartition, LossyNetwork,
+        SlowHandshakes, SlowDisk, WrongClock, LeadershipTransfer, Snapshots, RollingRestart, FullRestart, MemberChange, LostDisk,
         CrashLoop, LowDisk, FullDisk, StalledApply, DamagedSnapshot, ReusedAddress,
         FlappingNetwork, AllDisksLow, AllDisksFull, FailedTransfer, DamagedLog, TargetedAtRaft, Hiccup,
     ];
@@ -272,10 +282,12 @@ public static class Faults
         RefusedConnections, BusyLinks, TimeoutChange, ScaleUp, DetachedDisks, OutdatedDisk, LibraryUpgrade,
     ];
 
-    /// <summary>The faults of <see cref="Swarm.WithWorkload"/>. There they last for moments, and their weights do not count.</summary>
+    /// <summary>
+    /// The faults of <see cref="Swarm.WithWorkload"/>. In such a simulation they are brief, and their weights are ignored.
+    /// </summary>
     public static IReadOnlyList<Fault> OfWorkloads { get; } =
     [
-        Isolation, OneWayCut, PowerOff, KillProcess, CrashWithinStep, Pause, Upgrade, Stop, Suspend, LowDisk, FullDisk, SlowDisk,
+        Isolation, OneWayPartition, PowerOff, KillProcess, CrashWithinStep, Pause, Upgrade, Stop, Suspend, LowDisk, FullDisk, SlowDisk,
         DamagedSnapshot, StalledApply, MemberChange, LeadershipTransfer, LostDisk, RefusedConnections, BusyLinks, TimeoutChange,
         ScaleUp, DetachedDisks, OutdatedDisk, LibraryUpgrade,
     ];

@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>What a fault needs of the run that has chosen it: a <see cref="SwarmRun"/>, or a <see cref="FaultInjector"/>.</summary>
+/// <summary>What a fault needs of the simulation that has chosen it: a <see cref="SwarmRun"/>, or a <see cref="FaultInjector"/>.</summary>
 internal interface IFaultRun
 {
     Fleet Fleet { get; }

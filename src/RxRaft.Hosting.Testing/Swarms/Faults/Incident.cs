@@ -13,10 +13,10 @@ public sealed class Incident
         Duration = plan.Duration;
     }
 
-    /// <summary>Its kind.</summary>
+    /// <summary>The kind of fault.</summary>
     public Fault Fault => Plan.Fault;
 
-    /// <summary>The process that it affects.</summary>
+    /// <summary>The process that the incident affects.</summary>
     /// <exception cref="InvalidOperationException">The fault has no <see cref="Fault.Targets"/>.</exception>
     public SwarmProcess Process =>
         Target ?? throw new InvalidOperationException($"The fault \"{Fault}\" affects no process: set its {nameof(Fault.Targets)}");
@@ -24,16 +24,16 @@ public sealed class Incident
     /// <summary>Random numbers that stay the same when other faults are left out.</summary>
     public SeededRandom Random { get; }
 
-    /// <summary>The <see cref="Swarm.Now"/> at its beginning.</summary>
+    /// <summary>The <see cref="Swarm.Now"/> at the beginning of the incident.</summary>
     public TimeSpan StartedAt { get; }
 
-    /// <summary>The <see cref="Swarm.Now"/> at its end; <see cref="TimeSpan.MaxValue"/> while it lasts.</summary>
+    /// <summary>The <see cref="Swarm.Now"/> at the end of the incident; <see cref="TimeSpan.MaxValue"/> while it lasts.</summary>
     public TimeSpan EndedAt { get; private set; } = TimeSpan.MaxValue;
 
-    /// <summary>Whether it has not ended yet.</summary>
+    /// <summary>Whether the incident has not ended yet.</summary>
     public bool IsActive => EndedAt == TimeSpan.MaxValue;
 
-    /// <summary>What the trace says in addition to its name and process. Set it at the beginning. By default empty.</summary>
+    /// <summary>Text that the trace shows after the fault and its process. Set it when the incident begins. By default empty.</summary>
     public string Detail { get; set; } = "";
 
     internal Fleet Fleet => run.Fleet;
@@ -72,7 +72,7 @@ public sealed class Incident
 
     internal SimulatedCluster Cluster => Fleet.Cluster;
 
-    /// <summary>Adds an action that undoes the fault. It is not called if the run ends first.</summary>
+    /// <summary>Adds an action that undoes the fault. It is not called if the simulation ends first.</summary>
     public void OnEnd(Action repair)
     {
         ArgumentNullException.ThrowIfNull(repair);
@@ -86,7 +86,7 @@ public sealed class Incident
 
     internal T Choose<T>(params IReadOnlyList<T> choices) => choices[Random.NextInt(choices.Count)];
 
-    /// <summary>Returns the node that the run has chosen, or else a random one.</summary>
+    /// <summary>Returns the node that the simulation has chosen, or else a random one.</summary>
     internal SwarmProcess ChooseMember() => Target ?? Choose<SwarmProcess>(Fleet.Members);
 
     internal void Wait(TimeSpan duration) => run.Wait(duration);

@@ -60,13 +60,13 @@ internal static class MachineFaults
 
         incident.Duration = 1.2 * incident.Cluster.GetState(leader.Node).Options.MinElectionTimeout;
         leader.ResetConnections();
-        Cut(incident, [.. incident.Cluster.Nodes.Except([leader.Node]).Select(other => (other, leader.Node))]);
+        BlockLinks(incident, [.. incident.Cluster.Nodes.Except([leader.Node]).Select(other => (other, leader.Node))]);
     }
 
     public static void KillAfterEachStart(Incident incident)
     {
         var lifetime = TimeSpan.FromSeconds(incident.Random.NextBetween(1, 4));
-        incident.Detail = $"it dies {RunTrace.Format(lifetime)} after each start";
+        incident.Detail = $"it is killed {RunTrace.Format(lifetime)} after each start";
         incident.OnTick = () =>
         {
             if (incident.Process.Uptime >= lifetime) incident.Process.Kill();
@@ -100,15 +100,15 @@ internal static class MachineFaults
     public static void Flap(Incident incident)
     {
         var (process, random) = (incident.Process, incident.Random);
-        var (nextChange, isCut) = (TimeSpan.Zero, false);
+        var (nextChange, isBlocked) = (TimeSpan.Zero, false);
         incident.OnEnd(process.Reconnect);
         incident.OnTick = () =>
         {
             if (incident.Run.Now < nextChange) return;
 
-            isCut = !isCut;
-            nextChange = incident.Run.Now + TimeSpan.FromSeconds(isCut ? random.NextBetween(0.7, 1.5) : random.NextBetween(0.1, 3));
-            if (!isCut) process.Reconnect();
+            isBlocked = !isBlocked;
+            nextChange = incident.Run.Now + TimeSpan.FromSeconds(isBlocked ? random.NextBetween(0.7, 1.5) : random.NextBetween(0.1, 3));
+            if (!isBlocked) process.Reconnect();
             else if (random.NextBool(0.3)) process.ResetConnections();
             else process.Isolate();
         };
@@ -117,22 +117,22 @@ internal static class MachineFaults
     public static void Partition(Incident incident)
     {
         var node = incident.Process.Node;
-        Cut(incident, [.. incident.Cluster.Nodes.Except([node]).SelectMany(other => new[] { (node, other), (other, node) })]);
+        BlockLinks(incident, [.. incident.Cluster.Nodes.Except([node]).SelectMany(other => new[] { (node, other), (other, node) })]);
     }
 
-    public static void CutOneWay(Incident incident)
+    public static void PartitionOneWay(Incident incident)
     {
         var (node, isOutward) = (incident.Process.Node, incident.Random.NextBool(0.5));
         var others = incident.Fleet.Members.FindAll(other => other != incident.Process);
         if (others is not [] && incident.Random.NextBool(0.5))
         {
-            // If one end leads, it keeps its quorum, and Raft gives the other end no way around the cut.
+            // If one end leads, it keeps its quorum, and Raft gives the other end no way around the partition.
             incident.Bystander = incident.Choose<SwarmProcess>(others);
             others = [incident.Bystander];
         }
         incident.Detail = $"nothing {(isOutward ? "reaches" : "comes from")} {string.Join(", ", others)}";
         var ends = incident.Bystander is { } single ? [single.Node] : incident.Cluster.Nodes.Except([node]);
-        Cut(incident, [.. ends.Select(other => isOutward ? (node, other) : (other, node))]);
+        BlockLinks(incident, [.. ends.Select(other => isOutward ? (node, other) : (other, node))]);
     }
 
     /// <summary>A proxy in front of the leader refuses some or all of the other nodes.</summary>
@@ -144,7 +144,7 @@ internal static class MachineFaults
         var (random, share) = (incident.Random, incident.Choose(0.6, 1));
         var refused = incident.Cluster.Nodes.Where(node => node != leader && random.NextBool(share)).ToList();
         incident.Detail = $"{leader} refuses {TextFormat.Nodes(NodeSet.From(refused))}";
-        Cut(incident, [.. refused.SelectMany(node => new[] { (node, leader), (leader, node) }).Where(_ => random.NextBool(0.9))]);
+        BlockLinks(incident, [.. refused.SelectMany(node => new[] { (node, leader), (leader, node) }).Where(_ => random.NextBool(0.9))]);
         foreach (var node in refused) incident.Cluster.Network.RefuseConnection(node, leader);
     }
 
@@ -157,7 +157,7 @@ internal static class MachineFaults
         var reported = receivers.FindAll(_ => incident.Random.NextBool(0.8));
         var nextReport = TimeSpan.Zero;
         incident.Duration = Durations.Min(ShortTime, incident.MaxDuration);
-        Cut(incident, receivers.ConvertAll(receiver => (sender, receiver)));
+        BlockLinks(incident, receivers.ConvertAll(receiver => (sender, receiver)));
         Maintain(incident, () =>
         {
             if (cluster.ProtocolTime < nextReport) return;
@@ -297,11 +297,11 @@ internal static class MachineFaults
         };
     }
 
-    private static void Cut(Incident incident, List<(NodeId From, NodeId To)> links)
+    private static void BlockLinks(Incident incident, List<(NodeId From, NodeId To)> links)
     {
         var network = incident.Cluster.Network;
         incident.MustBeReported = true;
-        Maintain(incident, () => links.ForEach(link => network.CutLink(link.From, link.To)));
+        Maintain(incident, () => links.ForEach(link => network.BlockLink(link.From, link.To)));
         incident.OnEnd(() => links.ForEach(link => network.HealLink(link.From, link.To)));
     }
 

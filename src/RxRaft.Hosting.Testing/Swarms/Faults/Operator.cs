@@ -56,7 +56,7 @@ internal sealed class Operator(SwarmRun run) : IOperator
         if (Site.Leader is not { } leader) return;
 
         var target = incident.Choose<SwarmProcess>(Site.Members.FindAll(node => node != leader));
-        run.Trace.Add($"{target} is cut off, and {leader} is told to transfer to it");
+        run.Trace.Add($"{target} is isolated, and {leader} is told to transfer the leadership to it");
         target.Isolate();
         run.Wait(TimeSpan.FromSeconds(incident.Random.NextBetween(0, 1.5)));        // it may lack entries then
         Try(leader, operations => operations.TransferLeadershipAsync(target.Node));
@@ -210,7 +210,7 @@ internal sealed class Operator(SwarmRun run) : IOperator
         if (Site.Members.Count >= 3) RetryWithRepair(() => TryAtAnyNode(operations => operations.EnsureCanStopAsync(node.Node)), Patience);
     }
 
-    /// <summary>Repeats a request until a node has carried it out, or ends the run.</summary>
+    /// <summary>Repeats a request until a node has carried it out, or ends the simulation.</summary>
     /// <param name="step">Completes the sentence "the operator cannot".</param>
     /// <param name="unless">Whether a failure is the expected result.</param>
     public void Require(string step, Func<RaftOperations, Task> request, Func<bool>? unless = null)
@@ -225,7 +225,7 @@ internal sealed class Operator(SwarmRun run) : IOperator
         if (!Repeat(() => Try(node, request), StepLimit)) Fail(step);
     }
 
-    /// <summary>Waits until the status has a property, or ends the run.</summary>
+    /// <summary>Waits until the status has a property, or ends the simulation.</summary>
     /// <inheritdoc cref="Require"/>
     public void RequireStatus(string step, Func<ClusterStatus, bool> holds, Func<bool>? unless = null) => Require(step, async operations =>
     {
@@ -237,7 +237,7 @@ internal sealed class Operator(SwarmRun run) : IOperator
     public void RequireUnavailable(SwarmProcess node) => RequireStatus(
         $"see that {node} is not available", status => !status.Members.Any(member => member.Id == node.Node.Value && member.IsAvailable));
 
-    /// <summary>Waits for the alarm that calls the operator, or ends the run.</summary>
+    /// <summary>Waits for the alarm that calls the operator, or ends the simulation.</summary>
     public void RequireAlarm(SwarmProcess node, AlarmKind alarm)
     {
         if (!RetryWithRepair(() => node.Has(alarm), StepLimit)) run.Abort(RuleKind.Monitoring, $"{alarm} is raised", $"{node} lacks it");

@@ -9,7 +9,7 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
 {
     private const int MaxKinds = 7, MaxRepetitions = 3, TargetedAlone = 8, TargetedWithOthers = 4;
 
-    /// <summary>In a long run, how much likelier a fault of the application is repeated than one of the many built-in ones.</summary>
+    /// <summary>In a long simulation, how much likelier a fault of the application is repeated than a built-in one.</summary>
     private const double OwnFaultFactor = 20;
 
     /// <summary>What many seeds get in addition, because it costs little and shows what the other faults would hide.</summary>
@@ -47,7 +47,7 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
         var kindCount = 1 + CreateRandom(seed, "").NextInt(MaxKinds);
         var kinds = definition.Faults
             .Where(fault => fault.IsPossible(definition))
-            .Select(fault => (Fault: fault, Random: CreateRandom(seed, fault.Name)))
+            .Select(fault => (Fault: fault, Random: CreateRandom(seed, fault.RandomKey ?? fault.Name)))
             .OrderBy(kind => kind.Random.NextBetween(0, 1) / kind.Fault.Weight)
             .Take(kindCount)
             .ToList();
@@ -88,7 +88,7 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
         }
     }
 
-    /// <summary>Ends most runs with a fault of the application. After the earlier ones, a restart may have repaired the damage.</summary>
+    /// <summary>Ends most simulations with a fault of the application. A restart may have repaired what the earlier ones did.</summary>
     private static IEnumerable<PlannedFault> ChooseFinal(SeededRandom random, List<Fault> faults)
     {
         if (faults is [] || random.NextBool(0.3)) yield break;
@@ -157,6 +157,6 @@ internal enum FaultPhase
     /// <summary>At waits of the work, during the main phase. See <see cref="TargetedFaults"/>.</summary>
     Targeted,
 
-    /// <summary>The hour or two at the end of a long run, with one fault at a time.</summary>
+    /// <summary>The hour or two at the end of a long simulation, with one fault at a time.</summary>
     Repeated,
 }

@@ -4,7 +4,7 @@ namespace RxRaft.Testing;
 /// <remarks>
 /// A mistake lies between two awaits, and a fault at a random time would hardly ever meet a wait of 5 ms. So the wait is chosen by count,
 /// as in PCT (Burckhardt et al., <i>A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs</i>, 2010). A pause or an
-/// isolation mostly ends at a wait of the next owner, which is also chosen by count.
+/// isolation mostly ends at an await of the next owner, which is also chosen by count.
 /// </remarks>
 internal sealed class TargetedFaults(SwarmRun run)
 {
@@ -103,7 +103,7 @@ internal sealed class TargetedFaults(SwarmRun run)
     private void Begin(PlannedFault planned, TrackedWork work, WorkActivity activity, SeededRandom random)
     {
         attempts = 0;
-        current = run.Schedule.BeginAt(planned, run.Site.Find(work.Process.Name), $", at a wait of {work.Id}");
+        current = run.Schedule.BeginAt(planned, run.Site.Find(work.Process.Name), $", at an await in {work.Id}");
         var isSilenced = planned.Fault == Faults.Pause || planned.Fault == Faults.Isolation;
         if (current is not { } incident || !isSilenced || work.Id!.LeaseLifetime is not { } lifetime) return;
 

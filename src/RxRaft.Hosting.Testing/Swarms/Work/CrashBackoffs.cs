@@ -8,7 +8,7 @@ internal sealed class CrashBackoffs(Site site)
 {
     public static readonly TimeSpan MaxSpacing = TimeSpan.FromMinutes(6);
 
-    private const int MinDeaths = 3;
+    private const int MinCrashes = 3;
 
     private static readonly TimeSpan FirstSpacing = TimeSpan.FromSeconds(20);
 
@@ -39,7 +39,7 @@ internal sealed class CrashBackoffs(Site site)
         var streak = owners[id] = owners.GetValueOrDefault(id) ?? [];
         streak.RemoveAll(owner => owner.Process == work.Process);
 
-        // Before the first death the cluster does not wait for an owner's answer, so it may count one that never started the work.
+        // Before the first crash the cluster does not wait for an owner's answer, so it may count one that never started the work.
         if (site.Incidents is not [] && streak.TrueForAll(IsReachable)) streak.Add(new(Process: null, StartedAt: clock));
         streak.Add(new(work.Process, StartedAt: clock) { ReachableSince = clock });
     }
@@ -53,7 +53,7 @@ internal sealed class CrashBackoffs(Site site)
         {
             foreach (var owner in streak.Where(owner => !hasLeader || !IsReachable(owner))) owner.ReachableSince = clock;
 
-            // A long run resets the count of deaths, and a process that has returned does not count.
+            // A long execution resets the count of crashes, and a process that has returned does not count.
             var latest = streak[^1];
             var hasLongRun = clock - latest.ReachableSince > MaxSpacing;
             streak.RemoveAll(owner => owner != latest && (hasLongRun || HasSurvived(owner)));
@@ -61,8 +61,8 @@ internal sealed class CrashBackoffs(Site site)
         }
     }
 
-    private bool MayWait(List<Owner> streak) => streak.Count >= MinDeaths && !IsReachable(streak[^1])
-        && clock - streak[^1].StartedAt < Durations.Min(FirstSpacing * (1 << Math.Min(streak.Count - MinDeaths, 10)), MaxSpacing);
+    private bool MayWait(List<Owner> streak) => streak.Count >= MinCrashes && !IsReachable(streak[^1])
+        && clock - streak[^1].StartedAt < Durations.Min(FirstSpacing * (1 << Math.Min(streak.Count - MinCrashes, 10)), MaxSpacing);
 
     private bool IsReachable(Owner owner) => owner.Process is { HasEnded: false } process && site.Find(process.Name).IsHealthy;
 

@@ -3,20 +3,20 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>Advances a run to the next job, timer or end of a wait, so that a short run covers many days.</summary>
+/// <summary>Advances a simulation to the next job, timer or end of a wait, so that a short simulation covers many days.</summary>
 /// <remarks>
 /// The requests pause until the application is idle, and then the cluster skips its idle time. An application that is never idle cannot be
 /// simulated for days. Its wall clocks are set ahead instead, which is a fault, and reaches only the deadlines on the wall clock.
 /// </remarks>
 internal sealed class Deadlines(SwarmRun run)
 {
-    /// <summary>A run reaches nearer timers and waits by itself.</summary>
+    /// <summary>A simulation reaches nearer timers and waits by itself.</summary>
     public static readonly TimeSpan MinDistance = TimeSpan.FromMinutes(2);
 
-    /// <summary>Work gets this long before the run goes to the next deadline.</summary>
+    /// <summary>Work gets this long before the simulation goes to the next deadline.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
-    /// <summary>Shorter than outside a swarm, because the limits of a run do not count the skipped time.</summary>
+    /// <summary>Shorter than outside a swarm, because the limits of a simulation do not count the skipped time.</summary>
     private static readonly TimeSpan MinQuietTime = TimeSpan.FromSeconds(2);
 
     /// <summary>The requests pause for at most this long. After a timeout, they do not pause again for a minute.</summary>
@@ -24,7 +24,7 @@ internal sealed class Deadlines(SwarmRun run)
 
     private static readonly TimeSpan MinJobDistance = TimeSpan.FromSeconds(15), PollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A run reaches the next 29 February. Anything later stands for "never".</summary>
+    /// <summary>A simulation reaches the next 29 February. Anything later stands for "never".</summary>
     private static readonly TimeSpan MaxDistance = TimeSpan.FromDays(4 * 366), MaxTotal = TimeSpan.FromDays(90 * 365);
 
     /// <summary>Limits the cost of the application's own periodic timers, which all fire during a skip.</summary>
@@ -38,7 +38,7 @@ internal sealed class Deadlines(SwarmRun run)
 
     public bool IsSuspended { get; set; }
 
-    /// <summary>Whether the run is about to end. It then always advances to jobs that fail or have never completed.</summary>
+    /// <summary>Whether the simulation is about to end. It then always advances to jobs that fail or have never completed.</summary>
     public bool IsRunEnding { get; set; }
 
     private Site Site => run.Site;
@@ -63,7 +63,7 @@ internal sealed class Deadlines(SwarmRun run)
     private List<KeyValuePair<string, JobState>> FindJobs() =>
         [.. FindLeader()?.Machines.Find<WorkerTable>()?.LatestState.State.Jobs.AsEnumerable() ?? []];
 
-    /// <remarks>The backoff after crashes is the time in which the processes restart, so the run must not leave it out.</remarks>
+    /// <remarks>The backoff after crashes is the time in which the processes restart, so the simulation must not leave it out.</remarks>
     private bool IsWaiting(JobState job) => !job.IsRunning && !job.IsDue && !(job.Failures?.HeldUntil > Cluster.WallClock);
 
     private Goal? ChooseGoal()
@@ -73,7 +73,7 @@ internal sealed class Deadlines(SwarmRun run)
         var jobs = FindJobs();
         var isJobRunning = jobs.Exists(job => !IsWaiting(job.Value));
         failing = [.. jobs.Where(job => job.Value.IsFailing).Select(job => job.Key)];
-        var waits = Cluster.Skips.ApplicationTimers.Select(remaining => new Goal("a wait", remaining, IsOnWallClock: false));
+        var waits = Cluster.Skips.ApplicationTimers.Select(remaining => new Goal("a timer of a service", remaining, IsOnWallClock: false));
         var goals = FindWaitingJobs().Where(job => job.Distance > MinJobDistance)
             .Concat(FindTimers(leader).Concat(waits).Where(goal => goal.Distance > MinDistance))
             .Where(goal => goal.Distance <= MaxDistance && (IsAllowed(goal, isJobRunning) || IsNeeded(goal)));

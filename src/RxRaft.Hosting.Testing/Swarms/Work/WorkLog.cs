@@ -149,10 +149,10 @@ internal sealed class WorkActivity(WorkId id)
         new()
         {
             Name = Name,
-            Runs = runs,
+            Executions = runs,
             Completions = Completions,
             Failures = Failures,
-            Waits = waits,
+            Awaits = waits,
             Faults = Faults.CountBy(name => name).ToImmutableSortedDictionary(StringComparer.Ordinal),
         };
 }

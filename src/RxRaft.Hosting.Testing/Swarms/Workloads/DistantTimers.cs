@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>Takes the run of a workload to timers that are beyond its few seconds, and injects faults while they fire.</summary>
+/// <summary>Takes the simulation of a workload to timers that are beyond its few seconds, and injects faults while they fire.</summary>
 internal sealed class DistantTimers<TState>(SimulatedCluster cluster, WorkloadClients<TState> clients, SwarmPlan plan, SeededRandom random)
 {
     /// <summary>Enough for a chain of deadlines, although the clients start new chains after each skip.</summary>
@@ -16,7 +16,8 @@ internal sealed class DistantTimers<TState>(SimulatedCluster cluster, WorkloadCl
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(37), Margin = TimeSpan.FromMilliseconds(300);
 
     /// <summary>The faults from which a cluster recovers without an operator.</summary>
-    private static readonly Fault[] SimpleFaults = [Faults.Isolation, Faults.OneWayCut, Faults.PowerOff, Faults.KillProcess, Faults.Pause];
+    private static readonly Fault[] SimpleFaults =
+        [Faults.Isolation, Faults.OneWayPartition, Faults.PowerOff, Faults.KillProcess, Faults.Pause];
 
     /// <summary>Call it when all other faults have ended. It does nothing unless the next timer is distant.</summary>
     public void Reach()

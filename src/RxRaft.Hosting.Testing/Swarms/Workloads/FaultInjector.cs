@@ -15,7 +15,7 @@ internal sealed class FaultInjector : IFaultRun
     private static readonly Choice[] Choices =
     [
         new(Faults.Isolation, MaxSeconds: 2),
-        new(Faults.OneWayCut, MaxSeconds: 2) { Weight = 1, LeaderProbability = 0 },
+        new(Faults.OneWayPartition, MaxSeconds: 2) { Weight = 1, LeaderProbability = 0 },
         new(Faults.PowerOff, MaxSeconds: 2),
         new(Faults.CrashWithinStep, MaxSeconds: 2) { LeaderProbability = 0 },
         new(Faults.KillProcess, MaxSeconds: 0.1) { Weight = 1, LeaderProbability = 1 },
@@ -64,7 +64,7 @@ internal sealed class FaultInjector : IFaultRun
 
     public IOperator Operator => hastyOperator;
 
-    /// <summary>The steps of <see cref="Faults.Upgrade"/>. It is finished with the faults. Null unless the run has that fault.</summary>
+    /// <summary>The steps of <see cref="Faults.Upgrade"/>. It is finished with the faults. Null unless the plan has that fault.</summary>
     public FeatureUpgrade? Upgrade { get => hastyOperator.FeatureUpgrade; init => hastyOperator.FeatureUpgrade = value; }
 
     /// <summary>Whether the snapshot of any node is damaged.</summary>

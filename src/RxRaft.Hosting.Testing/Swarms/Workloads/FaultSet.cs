@@ -9,7 +9,7 @@ internal sealed class FaultSet(IEnumerable<Fault> faults)
 
     public static FaultSet None { get; } = new([]);
 
-    public static FaultSet Basic { get; } = new([Faults.Isolation, Faults.OneWayCut, Faults.PowerOff]);
+    public static FaultSet Basic { get; } = new([Faults.Isolation, Faults.OneWayPartition, Faults.PowerOff]);
 
     /// <summary>In the order of the catalogue.</summary>
     public IReadOnlyList<string> Names => [.. Faults.OfWorkloads.Where(Has).Select(fault => fault.Name)];

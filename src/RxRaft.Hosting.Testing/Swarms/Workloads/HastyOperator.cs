@@ -9,7 +9,7 @@ internal sealed class HastyOperator(IFaultRun run, SeededRandom random, bool may
 {
     public StorageLossRecovery Recovery { get; } = new(run.Fleet.Cluster);
 
-    /// <summary>Null unless the run has a second version of its program.</summary>
+    /// <summary>Null unless the simulation has a second version of its program.</summary>
     public FeatureUpgrade? FeatureUpgrade { get; set; }
 
     public bool CanReplaceDisk => Recovery.CanLoseStorage;

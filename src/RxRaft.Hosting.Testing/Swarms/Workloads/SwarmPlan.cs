@@ -4,7 +4,7 @@ using static LanguageExt.Prelude;
 
 namespace RxRaft.Testing;
 
-/// <summary>The plan of one run of a <see cref="WorkloadSwarm{TState}"/>. It is derived from a seed.</summary>
+/// <summary>The plan of one simulation of a <see cref="WorkloadSwarm{TState}"/>. It is derived from a seed.</summary>
 /// <param name="Options">The cluster with its settings, and the faults of network, storage and clocks.</param>
 /// <param name="Kinds">The kinds of faults to inject.</param>
 /// <param name="StepCount">The number of steps, most of which begin with a fault.</param>
@@ -24,7 +24,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
     /// <summary>Whether one more client sends streams of commands, whose order is checked.</summary>
     public bool HasStreams { get; init; }
 
-    /// <summary>The number of subscribers of the feed, which move between the nodes.</summary>
+    /// <summary>The number of subscribers of the change feed, which move between the nodes.</summary>
     public int SubscriberCount { get; init; }
 
     /// <summary>The request timeout of all nodes; null if they have none. With one, clients also make single attempts.</summary>
@@ -56,7 +56,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
         var options       = SimulatedClusterOptions.Create(size, seed) with
         {
             BatchLimits = BatchPlanner.SwarmLimits,
-            SkipIdleTime = false,       // the run decides when to skip: see DistantTimers
+            SkipIdleTime = false,       // the simulation decides when to skip: see DistantTimers
             NewMembers    = kinds.Has(Faults.MemberChange) ? [.. CreateNewMembers(size, random.NextInt(3))] : [],
             Network       = ChooseNetworkFaults(random),
             Storage       = (isStorageSlow ? StorageFaults.Slow : ChooseStorageFaults(random)) with { CanFillUp = canFillUp },
@@ -108,7 +108,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
             + (SerializerLossProbability == 0 ? "" : ", unreliable serializer")
             + (settings.StateCheckInterval == ProtocolOptions.Paper.StateCheckInterval ? "" : ", frequent state checks")
             + (HasStreams ? ", streams of commands" : "")
-            + (SubscriberCount > 0 ? ", subscribers of the feed" : "")
+            + (SubscriberCount > 0 ? ", subscribers of the change feed" : "")
             + (RequestTimeout is { } timeout ? TextFormat.Invariant($", request timeout {timeout.TotalMilliseconds:0} ms") : "")
             + (KeyLifetime is { } lifetime ? TextFormat.Invariant($", keys for {lifetime.TotalMilliseconds:0} ms") : "")
             + (PreferredLeaderDelay is { } delay ? TextFormat.Invariant($", preferred leaders after {delay.TotalMilliseconds:0} ms") : "")
@@ -154,7 +154,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
 
     private static FaultSet ChooseFaultKinds(SeededRandom random) => FaultSet.None
             .With(Faults.Isolation, random.NextBool(0.6))
-            .With(Faults.OneWayCut, random.NextBool(0.4))
+            .With(Faults.OneWayPartition, random.NextBool(0.4))
             .With(Faults.PowerOff, random.NextBool(0.6))
             .With(Faults.CrashWithinStep, random.NextBool(0.5))
             .With(Faults.Pause, random.NextBool(0.4))
@@ -217,7 +217,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
         };
     }
 
-    /// <summary>Chooses whether the serializer is unreliable, and whether the nodes compare their states during the run.</summary>
+    /// <summary>Chooses whether the serializer is unreliable, and whether the nodes compare their states during the simulation.</summary>
     /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>
     private SwarmPlan ChooseStateChecks(ulong seed)
     {
@@ -299,7 +299,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
         return plan with { KeyLifetime = lifetime };
     }
 
-    /// <summary>Chooses subscribers of the feed, and windows that they often leave. Uses its own random numbers.</summary>
+    /// <summary>Chooses subscribers of the change feed, and windows that they often leave. Uses its own random numbers.</summary>
     private SwarmPlan ChooseSubscribers(ulong seed)
     {
         var random = new SeededRandom(seed ^ 0xFEED);

@@ -32,7 +32,8 @@ internal static class WorkloadRun
         string Explain(SwarmFailure failure)
         {
             var trace = test.Shrink(seed).Match(
-                shrunk => string.Join('\n', ["These events are enough:", .. shrunk.Transcript]), () => $"The run had {result.Description}");
+                shrunk => string.Join('\n', ["These events are enough:", .. shrunk.Transcript]),
+                () => $"The simulation had {result.Description}");
             return $"Seed {seed} breaks \"{failure.Rule}\": {failure.Detail}\n{trace}";
         }
     }

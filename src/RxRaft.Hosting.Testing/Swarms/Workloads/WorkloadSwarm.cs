@@ -11,21 +11,21 @@ namespace RxRaft.Testing;
 /// </summary>
 /// <param name="Definition">The state machine and the commands of its clients.</param>
 /// <remarks>
-/// Each run first injects faults and checks the safety properties. Then the faults end, and the cluster must recover in time
+/// Each simulation first injects faults and checks the safety properties. Then the faults end, and the cluster must recover in time
 /// (liveness). Finally the results of all clients must be linearizable, no command may have been applied twice or in spite of a
 /// rejection, and streams of commands must have kept their order. Some runs upgrade the nodes to an imitated next version of the state
-/// machine. A run uses one thread and is independent of others, so several can run in parallel.
+/// machine. A simulation uses one thread and is independent of others, so several can run in parallel.
 /// </remarks>
 internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
 {
     /// <summary>
-    /// Creates the algorithm of each run. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to see
+    /// Creates the algorithm of each simulation. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to see
     /// whether the test detects it.
     /// </summary>
     public Func<Func<NodeState, Input, Transition>> AlgorithmFactory { get; init; } = () => Raft.Step;
 
     /// <summary>
-    /// The directory for the files of failed runs, which the playground opens. By default null: no files are written. A failed run is
+    /// The directory for the playground files of failed simulations. By default null: no files are written. A failed simulation is
     /// repeated, without <c>onCreated</c>, to record it. <see cref="SimulationResult.FailureFile"/> names the file.
     /// </summary>
     public string? FailureDirectory { get; init; }
@@ -33,7 +33,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
     /// <summary>The faults from which a seed chooses.</summary>
     public IReadOnlyList<Fault> AllowedFaults { get; init; } = Faults.OfWorkloads;
 
-    /// <summary>Executes the run of a seed. The result is the same in every process.</summary>
+    /// <summary>Executes the simulation of a seed. The result is the same in every process.</summary>
     /// <param name="seed">The seed; any number.</param>
     /// <param name="onCreated">Receives the cluster before it starts, for example to subscribe to its events.</param>
     public SimulationResult Run(ulong seed, Action<SimulatedCluster>? onCreated = null)
@@ -42,7 +42,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
         return FailureDirectory is { } directory && result.Failure is not null ? WriteFailureFile(result, directory) : result;
     }
 
-    /// <summary>Executes the run of a seed with a changed plan.</summary>
+    /// <summary>Executes the simulation of a seed with a changed plan.</summary>
     internal SimulationResult Run(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated = null)
     {
         var commandCheck = new AppliedCommandCheck<TState>(Definition.StateMachine);
@@ -80,8 +80,8 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
     }
 
     /// <summary>Reduces a failing run to a short schedule of events that fails in the same way.</summary>
-    /// <param name="seed">The seed of the run.</param>
-    /// <returns>The short schedule; none if the run passes, or if its recorded events do not reproduce the failure.</returns>
+    /// <param name="seed">The seed of the simulation.</param>
+    /// <returns>The short schedule; none if the simulation passes, or if its recorded events do not reproduce the failure.</returns>
     public Option<ShrinkResult> Shrink(ulong seed)
     {
         var recorder = new RunRecorder();
@@ -94,9 +94,9 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
             : new Shrinker(AlgorithmFactory) { FinalCheck = CreateRunCheck(failure.Property, seed) }.Shrink(recorder.RecordedRun);
     }
 
-    /// <summary>Creates the check that decides whether a part of a run fails in the same way as the whole.</summary>
+    /// <summary>Creates the check that decides whether a part of a simulation fails in the same way as the whole.</summary>
     /// <param name="property">The <see cref="SimulationFailure.Property"/> that did not hold.</param>
-    /// <param name="seed">The seed of the run.</param>
+    /// <param name="seed">The seed of the simulation.</param>
     internal RunCheck CreateRunCheck(string property, ulong seed) => property switch
     {
         SimulationFailure.Liveness => RunCheck.ForLiveness(SwarmPlan.FromSeed(seed).RecoveryTimeout),
@@ -124,7 +124,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
             || Definition.StateMachine.CommandSerializer.ToBytes(command).Length <= limit;
     }
 
-    /// <summary>Repeats a failed run with a journal. If no file results, the failure says why: it must not get lost.</summary>
+    /// <summary>Repeats a failed simulation with a journal. If no file results, the failure says why: it must not get lost.</summary>
     private SimulationResult WriteFailureFile(SimulationResult result, string directory)
     {
         var journal = new ClusterJournal();
@@ -134,7 +134,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
             FailureDirectory = null,
         };
         var repeated = recorded.Run(result.Seed, journal.Attach);
-        if (repeated.Failure is null) return WithoutFile("the run passed when it was repeated");
+        if (repeated.Failure is null) return WithoutFile("the simulation passed when it was repeated");
 
         try
         {
@@ -169,7 +169,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
             faultInjector.StopFaults();
             stopSerializerFaults();
 
-            // The pause after a failed snapshot doubles, so it is at most about as long as the run so far.
+            // The pause after a failed snapshot doubles, so it is at most about as long as the simulation so far.
             var snapshotLimit = plan.RecoveryTimeout + (plan.SerializerLossProbability == 0 ? TimeSpan.Zero : cluster.Cluster.Now);
 
             // With small limits the clients can saturate the cluster. A learner is then no faster than the voters, and stays behind.

@@ -43,7 +43,7 @@ internal abstract record OutboxEffect<T>
     /// <summary>Its end must become an <see cref="OutboxEvent.AttemptEnded"/>.</summary>
     public sealed record Start(OutboxAttempt<T> Attempt) : OutboxEffect<T>;
 
-    /// <summary>Tells the node whether a planned hand-over must wait: attempts run under a lease, or one may start.</summary>
+    /// <summary>Tells the node whether a planned handover must wait: attempts run under a lease, or one may start.</summary>
     public sealed record SetWorking(bool IsWorking) : OutboxEffect<T>;
 
     /// <summary>Raises or changes <see cref="AlarmKind.OutboxStuck"/>; none ends it.</summary>

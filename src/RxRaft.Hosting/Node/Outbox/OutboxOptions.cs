@@ -5,17 +5,17 @@ namespace RxRaft.Hosting;
 /// <summary>The limits of one outbox. Pass them to <c>AddOutbox</c>. Each duration is above 0, and at most one day.</summary>
 public sealed record OutboxOptions
 {
-    /// <summary>The most items that are done at the same time; at least 1. One receiver gets at most about half. By default 256.</summary>
+    /// <summary>The maximum number of concurrent handler calls; at least 1. One receiver gets at most about half. By default 256.</summary>
     public int Concurrency { get; init; } = 256;
 
-    /// <summary>The most items that are done at the same time for one receiver; at least 1. By default 16.</summary>
+    /// <summary>The maximum number of concurrent handler calls for one receiver; at least 1. By default 16.</summary>
     /// <remarks>Items without a receiver get this many first attempts and this many retries, not counting those older than 1 s.</remarks>
     public int ReceiverConcurrency { get; init; } = 16;
 
     /// <summary>The time after which a handler is cancelled, which counts as a failure. By default 1 min.</summary>
     public TimeSpan HandlerTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The backoff after the first failure of an item. It doubles with each further one. By default 1 s.</summary>
+    /// <summary>The backoff after the first failure of an item. It doubles with each further failure. By default 1 s.</summary>
     public TimeSpan RetryDelay { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The longest backoff between two attempts of an item. By default 1 min.</summary>

@@ -5,7 +5,7 @@ namespace RxRaft.Hosting;
 
 /// <summary>Combines what the outboxes of a node tell it, because it has one drain, and one alarm of each kind. Thread-safe.</summary>
 /// <param name="report">Submits an input to the node.</param>
-/// <param name="drainTimeout">How long a planned hand-over waits for the outboxes.</param>
+/// <param name="drainTimeout">How long a planned handover waits for the outboxes.</param>
 internal sealed class OutboxReports(Action<Input> report, TimeSpan drainTimeout)
 {
     private readonly Lock gate = new();

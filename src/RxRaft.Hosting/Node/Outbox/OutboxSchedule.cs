@@ -7,7 +7,7 @@ namespace RxRaft.Hosting;
 /// <summary>Decides when the items of an outbox are attempted, and when they are late.</summary>
 /// <remarks>
 /// An item waits for its group, then for its due time, and then for a slot. It keeps the slot until its removal is applied. So a
-/// fail-over repeats few items, and never one whose successor in its group has begun. Attempts outlast a lease, because a handler may
+/// failover repeats few items, and never one whose successor in its group has begun. Attempts outlast a lease, because a handler may
 /// ignore its cancellation. Only the first step of a lease looks at the whole backlog.
 /// </remarks>
 internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<OutboxSchedule<T>, OutboxInput<T>, OutboxEffect<T>>

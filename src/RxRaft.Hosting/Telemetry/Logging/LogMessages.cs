@@ -90,7 +90,7 @@ internal static partial class LogMessages
     /// <param name="reason">Why it starts in this process.</param>
     /// <param name="run">Chooses the thread for the logger.</param>
     /// <remarks>Work that is being stopped may fail in any way, such as with a token that its store refuses. That is no error.</remarks>
-    public static RunLog CreateRunLog(this ILogger logger, string work, string reason, Action<Action> run) => new(
+    public static ExecutionLog CreateExecutionLog(this ILogger logger, string work, string reason, Action<Action> run) => new(
         Started: (token, failures) => run(() => logger.WorkStarted(work, token, reason, failures)),
         Ended: end => run(() => logger.WorkEnded(work, end)),
         Failed: (failure, isStopping) =>

@@ -35,7 +35,7 @@ internal static class NodeGauges
             "rxraft.state.size", () => Measure(MeasureStateSizes), "By", "Estimated memory of a state, by rxraft.state_machine");
         meter.CreateObservableGauge(
             "rxraft.state.room", () => Measure(state => StateQuota.GetRoom(state) is { } room ? [new(room)] : []), "By",
-            "By how much all states together can grow until commands are rejected");
+            "How much all states together can grow before commands are rejected");
         meter.CreateObservableGauge(
             "rxraft.follower.lag", () => Measure(MeasureFollowerLag), "{entry}",
             "On the leader: entries that a follower is not known to have, by rxraft.peer.id");

@@ -14,10 +14,10 @@ internal static class QueryMetrics
             "Local and remote observers at this node, by rxraft.state_machine and rxraft.query.name");
         meter.CreateObservableCounter(
             "rxraft.query.evaluations", () => Measure(counters => counters.Evaluations), "{evaluation}",
-            "Runs of a query for its observers, without those of the sweep, by rxraft.state_machine and rxraft.query.name");
+            "Evaluations of a live query, except the background checks of ChangedBy, by rxraft.state_machine and rxraft.query.name");
         meter.CreateObservableCounter(
             "rxraft.query.time", () => Measure(counters => counters.Time.TotalSeconds), "s",
-            "Time spent on keeping the results of observers current, by rxraft.state_machine and rxraft.query.name");
+            "Time spent on updating live queries, by rxraft.state_machine and rxraft.query.name");
 
         IEnumerable<Measurement<T>> Measure<T>(Func<QueryCounters, T> getValue) where T : struct =>
             getQueries().Select(query => new Measurement<T>(

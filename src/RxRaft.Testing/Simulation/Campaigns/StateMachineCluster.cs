@@ -32,7 +32,7 @@ internal class StateMachineCluster<TState> : IDisposable
         Cluster.Events.OfType<SimulationEvent.Started>().Subscribe(started => ObserveAppliedStates(started.Node));
     }
 
-    /// <summary>The cluster itself: crashes and restarts nodes, cuts links, advances time.</summary>
+    /// <summary>The cluster itself: crashes and restarts nodes, blocks links, advances time.</summary>
     public SimulatedCluster Cluster { get; }
 
     /// <summary>The last state that each node has applied, with the index of its last entry.</summary>

@@ -22,14 +22,14 @@ public sealed record Workload<TState>
     public RaftStateMachine<TState> StateMachine { get; init; }
 
     /// <summary>
-    /// Returns the next command of a client, at random. The number is different for every command. The state is one that some
-    /// node has applied. Tests detect more defects if commands write their number into the state.
+    /// Returns a random next command for a client. The function receives a number that is different for every command, and a state that
+    /// some node has applied. Tests detect more defects if commands write their number into the state.
     /// </summary>
     public Func<SeededRandom, int, TState, ICommand<TState>> GenerateCommand { get; init; }
 
     /// <summary>
-    /// Defines the correct results, as if all commands ran one after another. By default null: the state machine itself does, with the
-    /// times and the timers that the log shows. Then the test finds defects of the cluster, but not of the state machine.
+    /// Defines the correct results, as if all commands ran one after another. By default null: the state machine itself defines them, with
+    /// the times and the timers that the log shows. The test then finds defects of the cluster, but not of the state machine.
     /// </summary>
     /// <remarks>
     /// A model also gets the commands of timers, but no time. If a check fails and no timer has fired, a search for another order follows.
@@ -37,8 +37,10 @@ public sealed record Workload<TState>
     /// </remarks>
     public IWorkloadModel<TState>? Model { get; init; }
 
-    /// <summary>Compares states. By default as nodes do: by value, and only what <c>GetComparedValue</c> selects.</summary>
-    /// <remarks>Not used if <see cref="Model"/> is set: it has its own.</remarks>
+    /// <summary>
+    /// Compares states. By default they are compared as nodes do it: by value, and only what <c>GetComparedValue</c> selects.
+    /// </summary>
+    /// <remarks>It is not used if <see cref="Model"/> is set, because the model has its own comparer.</remarks>
     public IEqualityComparer<TState> StateComparer
     {
         get => field ?? new StateComparer<TState>(StateMachine.GetComparedValue);

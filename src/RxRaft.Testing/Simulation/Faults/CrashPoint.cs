@@ -7,7 +7,7 @@ namespace RxRaft.Testing;
 /// </param>
 /// <param name="Moment">The moment of the crash within the effect.</param>
 /// <remarks>
-/// Runs with the same seed are the same up to the crash. Therefore one run can count the points
+/// Simulations with the same seed are the same up to the crash. Therefore one simulation can count the points
 /// (<see cref="SimulatedCluster.EffectCount"/>), and others can crash at them (<see cref="SimulatedCluster.CrashAt"/>).
 /// </remarks>
 public readonly record struct CrashPoint(long EffectNumber, CrashMoment Moment)

@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>Latency and random faults of a simulated network. Cut links are separate: see <see cref="SimulatedNetwork"/>.</summary>
+/// <summary>Latency and random faults of a simulated network. For network partitions, see <see cref="SimulatedNetwork"/>.</summary>
 public sealed record NetworkFaults
 {
     /// <summary>The shortest latency of a message, inclusive.</summary>
@@ -18,7 +18,7 @@ public sealed record NetworkFaults
     /// <summary>The probability that a message is delayed, and later messages may arrive before it.</summary>
     public double ReorderingProbability { get; init; }
 
-    /// <summary>The longest such delay, in addition to the latency.</summary>
+    /// <summary>The longest delay of a reordered message, in addition to the latency.</summary>
     public TimeSpan MaxReorderingDelay { get; init; }
 
     /// <summary>No faults: a latency of 0.5-2 ms, and every message arrives once and in order.</summary>

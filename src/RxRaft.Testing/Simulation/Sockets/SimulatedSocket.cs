@@ -50,7 +50,7 @@ internal sealed class SimulatedSocket : ISocket
     public bool HasUnreadBytes => arrived.Count > 0;
 
     /// <summary>Whether bytes that it has sent are on their way, and will arrive.</summary>
-    public bool IsSending => underWay.Count > 0 && !IsCut;
+    public bool IsSending => underWay.Count > 0 && !IsBlocked;
 
     public bool IsClosed { get; private set; }
 
@@ -63,7 +63,7 @@ internal sealed class SimulatedSocket : ISocket
 
     private bool HasFailed => IsClosed || error != SocketError.Success;
 
-    private bool IsCut => outward.IsCut || IsBlackHole;
+    private bool IsBlocked => outward.IsBlocked || IsBlackHole;
 
     private int Room => (int)Math.Max(0, World.BufferBytes - (BytesSent - other!.BytesReceived));
 
@@ -165,7 +165,7 @@ internal sealed class SimulatedSocket : ISocket
         if (IsClosed) return;
 
         var listener = World.Listeners.GetValueOrDefault(RemoteEndPoint);
-        if (IsCut || inward.IsCut || listener is { IsFull: true })
+        if (IsBlocked || inward.IsBlocked || listener is { IsFull: true })
         {
             Scheduler.Schedule(retry, () => Knock(onAnswered, Durations.Min(2 * retry, MaxRetry)));
             return;
@@ -181,7 +181,7 @@ internal sealed class SimulatedSocket : ISocket
     {
         if (HasFailed) return;
 
-        var isMissed = IsCut || other!.IsCut;
+        var isMissed = IsBlocked || other!.IsBlocked;
         if (isMissed && hasMissedOne) Fail(SocketError.TimedOut);
         else if (!isMissed && other is { HasFailed: true, underWay.Count: 0 }) Reset();
         else Probe(interval, isMissed);
@@ -199,7 +199,7 @@ internal sealed class SimulatedSocket : ISocket
 
     private void DeliverAfter(TimeSpan delay, TimeSpan retry) => Scheduler.Schedule(delay, () =>
     {
-        if (IsCut && !other!.HasFailed)
+        if (IsBlocked && !other!.HasFailed)
         {
             DeliverAfter(retry, Durations.Min(2 * retry, MaxRetry));
             return;
@@ -209,7 +209,7 @@ internal sealed class SimulatedSocket : ISocket
         while (underWay.TryPeek(out var first) && first.Arrival <= now)
         {
             underWay.Dequeue();
-            if (!IsCut) other!.Receive(first);
+            if (!IsBlocked) other!.Receive(first);
         }
 
         if (underWay.TryPeek(out var next)) DeliverAfter(next.Arrival - now, FirstDataRetry);

@@ -70,5 +70,5 @@ internal sealed class NetworkPath
     public double BytesPerSecond { get; set; } = double.PositiveInfinity;
 
     /// <summary>Whether packets are lost. TCP sends them again, after backoffs that double.</summary>
-    public bool IsCut { get; set; }
+    public bool IsBlocked { get; set; }
 }

@@ -9,7 +9,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Testing;
 
-/// <summary>One run of a process on <see cref="SimulatedSockets"/>. All its loops and workers are actions of one scheduler.</summary>
+/// <summary>One execution of a process on <see cref="SimulatedSockets"/>. All its loops and workers are actions of one scheduler.</summary>
 /// <remarks>While that scheduler pauses, the host still accepts connections and bytes, as a kernel does.</remarks>
 internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, IScheduler scheduler) : INetwork
 {

@@ -12,12 +12,13 @@ public sealed record UpgradeTestResult<TState>
     /// </summary>
     public required TState State { get; init; }
 
-    /// <summary>The number of replayed commands. A backup has only those since the node's last snapshot.</summary>
+    /// <summary>The number of replayed commands. A backup has only the commands since the node's last snapshot.</summary>
     public required int CommandCount { get; init; }
 
     /// <summary>
-    /// The number of replayed commands that were compared with the earlier release. All commands of a recording are compared, but those
-    /// of a backup only up to the node's last digest of the state. If it is 0, the test could not have found a changed rule.
+    /// The number of replayed commands that were compared with the earlier release. All commands of a recording are compared, but the
+    /// commands of a backup are compared only up to the node's last digest of the state. If it is 0, the test could not have found a
+    /// changed rule.
     /// </summary>
     public required int CheckedCommandCount { get; init; }
 

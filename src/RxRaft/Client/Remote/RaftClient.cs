@@ -36,7 +36,7 @@ public sealed class RaftClient : IAsyncDisposable, IStateMachineVisitor<object>
     /// <summary>The problems with the client's own certificates, oldest first: the current value and every change.</summary>
     /// <remarks>
     /// They are <see cref="AlarmKind.CertificateExpiring"/> and <see cref="AlarmKind.CertificateRefused"/>, as in
-    /// <see cref="IRaftNode.Alarms"/>. The certificates are checked every second, first after one. It completes after a disposal.
+    /// <see cref="IRaftNode.Alarms"/>. The certificates are checked every second, starting after one second. It completes after a disposal.
     /// </remarks>
     public IObservable<IReadOnlyList<Alarm>> Alarms => sender.Pool.Observers.Alarms;
 
@@ -49,7 +49,7 @@ public sealed class RaftClient : IAsyncDisposable, IStateMachineVisitor<object>
     /// <summary>Creates a client, which connects in the background and keeps reconnecting. The cluster need not run yet.</summary>
     /// <param name="options">The cluster and its addresses.</param>
     /// <param name="stateMachines">
-    /// Those of the nodes that this process uses, in any version. The client needs only their names, serializers and feature levels.
+    /// The state machines that this process uses, in any version. The client needs only their names, serializers and feature levels.
     /// </param>
     /// <exception cref="ArgumentException">
     /// An option is wrong; the message names every such option and its value. Or two state machines have the same name or type of state.
@@ -62,7 +62,7 @@ public sealed class RaftClient : IAsyncDisposable, IStateMachineVisitor<object>
             stateMachines);
     }
 
-    /// <summary>Returns the connections that the client of a state machine uses; null if it is that of a node, or a decorator.</summary>
+    /// <summary>Returns the connections that the client of a state machine uses; null for a node's client or a decorator.</summary>
     [Experimental("RXRAFT002")]
     public static RaftClient? Find<TState>(IRaftClient<TState> client) => RemoteStateChannel<TState>.Find(client)?.Owner;
 
@@ -72,7 +72,7 @@ public sealed class RaftClient : IAsyncDisposable, IStateMachineVisitor<object>
     public IRaftClient<TState> GetClient<TState>() => (IRaftClient<TState>?)clients.GetValueOrDefault(typeof(TState))
         ?? throw RaftStateMachine.CreateMissing("The client", typeof(TState), stateMachines);
 
-    /// <summary>Has the identity of the cluster checked before each answer for one state machine is used.</summary>
+    /// <summary>Sets a function that checks the identity of the cluster before each answer for one state machine is used.</summary>
     /// <typeparam name="TState">The state of that state machine.</typeparam>
     /// <param name="check">
     /// An exception ends the request or observation, and reaches its caller. Called on any thread, also on several at once. It must not
@@ -80,8 +80,8 @@ public sealed class RaftClient : IAsyncDisposable, IStateMachineVisitor<object>
     /// </param>
     /// <exception cref="InvalidOperationException">An answer was already used without a check, or there is no such state.</exception>
     /// <remarks>
-    /// The client itself keeps to its first cluster, and follows only a restore or a recovery. This is for an application that must not
-    /// continue even then.
+    /// The client itself stays with its first cluster, and accepts a new identity only after a restore or a recovery. Use this method if
+    /// the application must not continue even in these cases.
     /// </remarks>
     [Experimental("RXRAFT002")]
     public void CheckClusterIdentity<TState>(Action<ClusterIdentity> check) =>

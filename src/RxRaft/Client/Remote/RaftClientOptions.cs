@@ -13,10 +13,10 @@ public sealed record RaftClientOptions
     public string Cluster { get; set; } = "";
 
     /// <summary>
-    /// Addresses of nodes, as host:port: those that the nodes use among themselves, or relays to them. One running node is enough,
-    /// because the client learns the others from it. Names are resolved again for new connections, and all their addresses are tried.
-    /// The client keeps to the cluster that most of them lead to at its start. It waits up to 1 s for a majority of them.
-    /// If there are none in the environment Development, <c>AddRaftClient</c> starts a local voter.
+    /// Addresses of nodes, as host:port. Use the addresses that the nodes use among themselves, or relays to them. One running node is
+    /// enough, because the client learns the others from it. Names are resolved again for new connections, and all their addresses are
+    /// tried. The client stays with the cluster that most addresses lead to at its start, and waits up to 1 s for such a majority. Without
+    /// addresses in the environment Development, <c>AddRaftClient</c> starts a local voter.
     /// </summary>
     public IList<string> Addresses { get; set; } = [];
 
@@ -38,7 +38,8 @@ public sealed record RaftClientOptions
 
     /// <summary>
     /// A connection on which nothing arrives for this time after a request or a ping is replaced. An idle client pings the leader after
-    /// at most twice this time. A feed moves to another node when a mark is late by this time. 100 ms to 1 min. Default: 2 s.
+    /// at most twice this time. A change feed moves to another node when <c>CaughtUp</c> is late by this time. 100 ms to 1 min. Default: 2
+    /// s.
     /// </summary>
     public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromSeconds(2);
 

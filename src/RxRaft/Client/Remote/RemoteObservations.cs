@@ -11,7 +11,7 @@ namespace RxRaft;
 
 /// <summary>Keeps a client's observations of one set of queries at the best node. Its fields belong to the client's loop.</summary>
 /// <remarks>
-/// It limits the requests for a first value that are in flight. After a fail-over, commands and renewals would otherwise wait behind all.
+/// It limits the requests for a first value that are in flight. After a failover, commands and renewals would otherwise wait behind all.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Its subscription ends with the last observation")]
 internal sealed class RemoteObservations(RequestSender sender)

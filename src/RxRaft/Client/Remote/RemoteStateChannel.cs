@@ -30,7 +30,7 @@ internal sealed class RemoteStateChannel<TState> : IStateChannel<TState>
 
     public RequestSender Sender { get; }
 
-    /// <summary>The feed for all pages of a web server.</summary>
+    /// <summary>The change feed for all pages of a web server.</summary>
     public SharedFeed<TState> SharedFeed { get; }
 
     public ICommandChannel<ICommand<TState>, RaftResult> Commands { get; }

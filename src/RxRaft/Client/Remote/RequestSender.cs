@@ -27,7 +27,7 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
 
     public INetwork Network => options.Network;
 
-    /// <summary>A node whose feed sends nothing for this time, not even a mark, is behind or has no leader.</summary>
+    /// <summary>A node whose change feed sends nothing for this time, not even CaughtUp, is behind or has no leader.</summary>
     public TimeSpan MaxFeedSilence => FeedConfirmations.Interval + options.SilenceTimeout;
 
     /// <summary>Gets the cluster's identity from each value and new session, before they are used. An exception ends the request.</summary>

@@ -5,11 +5,11 @@ using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
-/// <summary>Work that waits in a state until the leader has done it, such as mails to send. Immutable.</summary>
+/// <summary>A transactional outbox: side effects, such as mails, that wait in a state until the leader performs them. Immutable.</summary>
 /// <typeparam name="T">Describes the work. It must be immutable, like the rest of the state.</typeparam>
 /// <remarks>
 /// <c>Apply</c> adds an item together with the change that causes it, so no failure can separate the two. <c>AddOutbox</c> of
-/// RxRaft.Hosting does each item <b>at least once</b>, and then proposes a command that removes it.
+/// RxRaft.Hosting handles each item <b>at least once</b>, and then proposes a command that removes it.
 /// Adding and removing take logarithmic time.
 /// </remarks>
 public sealed class Outbox<T> : IOutbox
@@ -30,7 +30,7 @@ public sealed class Outbox<T> : IOutbox
     /// <summary>Creates an outbox again from its properties. For serializers.</summary>
     /// <param name="name">Its <see cref="Name"/>.</param>
     /// <param name="items">Its <see cref="Items"/>.</param>
-    /// <exception cref="ArgumentException">The name is invalid, or the items are not those of an outbox in their order.</exception>
+    /// <exception cref="ArgumentException">The name is invalid, or the items have invalid keys or are out of order.</exception>
     [JsonConstructor]
     public Outbox(string name, ImmutableList<OutboxItem<T>> items)
     {
@@ -56,12 +56,12 @@ public sealed class Outbox<T> : IOutbox
     /// <summary>The name with which the outbox was created.</summary>
     public string Name { get; }
 
-    /// <summary>The items that wait or are being done, oldest first.</summary>
+    /// <summary>The items that wait or are being handled, oldest first.</summary>
     public ImmutableList<OutboxItem<T>> Items { get; }
 
     /// <summary>Returns the outbox with one more item, which gets a new key. One command can add any number of items.</summary>
     /// <param name="value">Describes the work.</param>
-    /// <param name="context">That of the current call of <c>Apply</c>.</param>
+    /// <param name="context">The context of the current call of <c>Apply</c>.</param>
     /// <param name="group">The item waits until the earlier ones of this group are removed. Null if it need not wait.</param>
     /// <param name="receiver">
     /// Names the system that gets the item and can fail on its own, such as the host of a webhook. Each receiver has its own queue and

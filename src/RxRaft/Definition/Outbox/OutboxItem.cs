@@ -7,9 +7,9 @@ namespace RxRaft;
 public sealed record OutboxItem<T>
 {
     /// <summary>
-    /// Such as <c>mail-1798200000000-17-0</c>: the outbox's name, the term and index of the command that added the item, and a number
-    /// within that command. It is the same in every attempt and at every node, and no other item gets it, not even after a restore. Pass it
-    /// to the receiver, which must ignore a key that it has seen.
+    /// A unique key, such as <c>mail-1798200000000-17-0</c>. It consists of the outbox's name, the term and index of the command that added
+    /// the item, and a number within that command. It is the same in every attempt and at every node, and no other item gets it, not even
+    /// after a restore. Pass it to the receiver, which must ignore a key that it has seen.
     /// </summary>
     public required string Key { get; init; }
 
@@ -17,7 +17,7 @@ public sealed record OutboxItem<T>
     [JsonIgnore(Condition = JsonIgnoreCondition.Never)]         // or options that omit defaults would write what they cannot read
     public required T Value { get; init; }
 
-    /// <summary>The items of one group are done one at a time, in the order in which they were added. Null for no order.</summary>
+    /// <summary>The items of one group are handled one at a time, in the order in which they were added. Null for no order.</summary>
     public string? Group { get; init; }
 
     /// <summary>The <see cref="ApplyContext.WallClock"/> of the command that added the item.</summary>

@@ -89,7 +89,8 @@ internal sealed class MessageReader
         UnavailableVoter ReadVoter(int i)
         {
             var problem = i < proto.VoterProblems.Count ? proto.VoterProblems[i] : 0;
-            return new(new(proto.UnavailableVoters[i]), problem < (uint)VoterProblem.CutOff ? (VoterProblem)problem : VoterProblem.Silent);
+            var known = problem < (uint)VoterProblem.Partitioned ? (VoterProblem)problem : VoterProblem.Silent;
+            return new(new(proto.UnavailableVoters[i]), known);
         }
     }
 

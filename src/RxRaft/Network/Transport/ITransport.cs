@@ -56,7 +56,7 @@ public interface ITransport
     IObservable<NodeId> ForeignPeers => Observable.Never<NodeId>();
 
     /// <summary>Problems that need an operator. They become alarms of the node. By default it emits nothing.</summary>
-    /// <remarks>Emits all that are active, one of each kind: on subscription and after each change, on any thread, one at a time.</remarks>
+    /// <remarks>Emits all active alarms, one of each kind: on subscription and after each change, on any thread, one at a time.</remarks>
     [Experimental("RXRAFT001")]
     IObservable<IReadOnlyList<Alarm>> Alarms => Observable.Never<IReadOnlyList<Alarm>>();
 
@@ -106,12 +106,14 @@ public interface ITransport
     [Experimental("RXRAFT001")]
     void SetClusterIdentity(ClusterIdentity identity) { }
 
-    /// <summary>Where other nodes can reach this one. The leader records it in the log. Constant; by default none: unknown.</summary>
+    /// <summary>Where other nodes can reach this one. The leader records it in the log. Constant; by default unknown.</summary>
     [Experimental("RXRAFT001")]
     Option<string> Address => None;
 
     /// <summary>Checks an address that an operator has given, and returns it in the form of <see cref="Address"/>. Any thread.</summary>
-    /// <exception cref="FormatException">The transport cannot use the address; the message says why. By default always.</exception>
+    /// <exception cref="FormatException">
+    /// The transport cannot use the address; the message says why. By default it always throws.
+    /// </exception>
     [Experimental("RXRAFT001")]
     string NormalizeAddress(string address) => throw new FormatException("this transport has no addresses, so omit it");
 

@@ -59,7 +59,7 @@ internal sealed class SharedLimit(int limit)
         lock (gate)
             return amounts.Count == 0
                 ? "and this request alone is too large"
-                : $"and the largest share is that of {amounts.MaxBy(owner => owner.Value).Key}";
+                : $"and the largest share belongs to {amounts.MaxBy(owner => owner.Value).Key}";
     }
 
     private void Add(string owner, int change)

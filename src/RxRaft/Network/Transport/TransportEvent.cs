@@ -37,7 +37,7 @@ public abstract record TransportEvent
     /// remote side. With <see cref="ConnectionRejectionReason.TooManyHandshakes"/> it was closed to make room for another.
     /// </summary>
     /// <param name="RemoteEndPoint">The remote address.</param>
-    /// <param name="Peer">The node that the remote side claims to be, if it has sent that.</param>
+    /// <param name="Peer">The node that the remote side claims to be, if it has sent an id.</param>
     /// <param name="Reason">The reason under which the connection is counted.</param>
     /// <param name="Detail">The cause, with the invalid values.</param>
     public sealed record Rejected(
@@ -84,7 +84,7 @@ public abstract record TransportEvent
 
     /// <summary>
     /// Changed certificate files cannot be used (raised once), or this node's certificate or one of its issuers expires soon or is not
-    /// valid now (raised daily). Soon is the last fifth of its lifetime, at most 30 days. Never suppressed.
+    /// valid now (raised daily). "Soon" means within the last fifth of its lifetime, at most 30 days. Never suppressed.
     /// </summary>
     /// <param name="Detail">The problem and what to do.</param>
     /// <param name="PreventsConnections">Whether other nodes already reject this one.</param>

@@ -14,7 +14,7 @@ internal sealed class LeaderWorkItem
     private readonly ReducerRunner<Supervisor, SupervisorInput, SupervisorEffect> runner;
     private readonly LeaderWorkServices services;
     private readonly LeaderWork work;
-    private WorkRun? run;
+    private WorkExecution? run;
     private volatile CancellationTokenSource? leaseLost;
     private (string?, string?) reportedProblems;
     private Exception? error;
@@ -38,7 +38,7 @@ internal sealed class LeaderWorkItem
     /// <summary>Whether this work has called for the end of its node, and so may be waiting for other work.</summary>
     public bool IsStoppingNode { get; set; }
 
-    /// <summary>Completes after <see cref="Stop"/>, when the last run has returned.</summary>
+    /// <summary>Completes after <see cref="Stop"/>, when the last execution has returned.</summary>
     public Task Completion => completion.Task;
 
     /// <summary>Whether the calling code is part of this work. It must then not wait for <see cref="Completion"/>.</summary>
@@ -59,7 +59,9 @@ internal sealed class LeaderWorkItem
             + "pass its token to every call, and restart the process"
         : null;
 
-    /// <summary>Called when a lease begins, and with null when it ends. The token of the run is cancelled when this returns.</summary>
+    /// <summary>
+    /// Called when a lease begins, and with null when it ends. The token of the execution is cancelled when this returns.
+    /// </summary>
     public void OnLeaseChanged(Lease? lease)
     {
         lock (gate)
@@ -71,7 +73,8 @@ internal sealed class LeaderWorkItem
     }
 
     /// <summary>
-    /// Cancels the current run. When it has returned, <see cref="Completion"/> completes, or fails with the first error if there is one.
+    /// Cancels the current execution. When it has returned, <see cref="Completion"/> completes, or fails with the first error if there is
+    /// one.
     /// </summary>
     public void Stop(Exception? error)
     {
@@ -89,7 +92,7 @@ internal sealed class LeaderWorkItem
 
         var term = Term.FromFencingToken((long)runner.State.Token);
         var lost = leaseLost = new();
-        var lease = new RunLease(() => services.Leases.IsHeld(term), lost.Token);
+        var lease = new ExecutionLease(() => services.Leases.IsHeld(term), lost.Token);
         run = new(runner.State, RunAsync, lease, services.CreateLog($"{work.Name} in {term}"));
         return run.Start(work.Start);
     }
@@ -136,11 +139,11 @@ internal sealed class LeaderWorkItem
 /// <summary>Work that runs while a node holds its lease.</summary>
 /// <param name="Name">Names it in alarms and logs.</param>
 /// <param name="Run">Gets the context, and a token that is cancelled when the lease ends.</param>
-/// <param name="Start">Starts each run, outside the node.</param>
+/// <param name="Start">Starts each execution, outside the node.</param>
 /// <param name="IsObserverCalling">For work that is an observable: whether the caller is its observer.</param>
 internal sealed record LeaderWork(
     string Name, Func<WorkContext, CancellationToken, Task> Run, Action<Action> Start, Func<bool> IsObserverCalling)
 {
-    /// <summary>A run that reports no progress for this time counts as failed; null for no limit.</summary>
+    /// <summary>An execution that reports no progress for this time counts as failed; null for no limit.</summary>
     public TimeSpan? ProgressTimeout { get; init; }
 }

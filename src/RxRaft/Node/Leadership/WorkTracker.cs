@@ -15,7 +15,7 @@ internal class WorkTracker
     /// <param name="work">Null for code that is not the application's.</param>
     public virtual Task RunAsync(WorkId? work, Func<Task> run) => run();
 
-    /// <summary>Runs a service that claims that it can restart. A swarm tries that out.</summary>
+    /// <summary>Runs a service that claims that it can restart. A simulation tries that out.</summary>
     public virtual Task RunRestartableAsync(Type service, ServiceInstance run, CancellationToken stop) => run(_ => { }, stop);
 
     /// <summary>Announces a lease under which the application works by itself, such as a lock.</summary>

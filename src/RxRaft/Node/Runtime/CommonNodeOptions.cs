@@ -32,7 +32,7 @@ public abstract record CommonNodeOptions
     /// </summary>
     /// <remarks>
     /// Commands are skipped so that the checks take about 2 % of the time. A state of more than 100,000 values is only checked for changes
-    /// in place. Without a host, the environment is that in <c>DOTNET_ENVIRONMENT</c> or <c>ASPNETCORE_ENVIRONMENT</c>.
+    /// in place. Without a host, the environment is read from <c>DOTNET_ENVIRONMENT</c> or <c>ASPNETCORE_ENVIRONMENT</c>.
     /// The node also checks <c>ChangedBy</c>, without that limit: after each change, it runs each observed query for all its arguments.
     /// </remarks>
     public bool? CheckDeterminism { get; set; }

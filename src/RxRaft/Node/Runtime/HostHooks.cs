@@ -13,7 +13,7 @@ internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
     public Action<string, Exception>? LogObserverFailure { get; init; }
 
     /// <summary>See <see cref="LeaderWorkServices.CreateLog"/>. If it is null, only failures are logged, to standard error.</summary>
-    public Func<string, RunLog>? CreateRunLog { get; init; }
+    public Func<string, ExecutionLog>? CreateExecutionLog { get; init; }
 
     /// <summary>Logs that a check cannot run in this program. If it is null, that goes to standard error.</summary>
     public Action<string>? LogMissingCheck { get; init; }

@@ -59,7 +59,7 @@ internal sealed class NodeRuntime : IDisposable
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
         LeaderWork = new LeaderWorkRunner(
             new(Observers.Leases, Threads.ApplicationTimers, () => View.ApplicationTime, Threads.CancelLeaderWork,
-                options.Host?.CreateRunLog ?? CreateErrorLog),
+                options.Host?.CreateExecutionLog ?? CreateErrorLog),
             Threads.LeaderWork, Threads.Observers, Report, options.Host?.Work ?? WorkTracker.None);
     }
 
@@ -211,7 +211,7 @@ internal sealed class NodeRuntime : IDisposable
         Report(new Input.ObserverFailed(stream, $"{failure}"));
     }
 
-    private RunLog CreateErrorLog(string work) => new(Started: (_, _) => { }, Ended: _ => { }, Failed: (failure, isStopping) =>
+    private ExecutionLog CreateErrorLog(string work) => new(Started: (_, _) => { }, Ended: _ => { }, Failed: (failure, isStopping) =>
         Console.Error.WriteLine(
             $"RxRaft: the work of {work} at {Options.Id} has failed{(isStopping ? "" : ", and starts again")}: {failure}"));
 

@@ -44,7 +44,7 @@ public static class RaftPipeline
     /// <summary>Runs a node with a given input queue and clock. Subscribe only once.</summary>
     /// <param name="boot">The first transition.</param>
     /// <param name="messages">Messages from other nodes, in groups that have arrived together.</param>
-    /// <param name="localInputs">The requests of this node's clients and operators, and the reports of its parts.</param>
+    /// <param name="localInputs">The requests of this node's clients and operators, and the reports of its components.</param>
     /// <param name="perform">Performs one effect, as in the public overload.</param>
     /// <param name="queue">Merges all inputs. Belongs to this node alone.</param>
     /// <param name="timers">Runs the timer that wakes the node at its next deadline.</param>

@@ -59,10 +59,10 @@ internal sealed class ReachabilityMonitor(ITransport transport, Func<NodeState> 
 
     private string Describe(NodeId self, Seq<NodeId> members) => string.Join(". ", Seq(
         members.Filter(transport.IsKnownNode) is { IsEmpty: false } known
-            ? $"{self} cannot reach {TextFormat.Nodes(known)}: start such a member, check its address and the network, or run "
-                + "'rxraft remove' if it is gone for good"
+            ? $"{self} cannot reach {TextFormat.Nodes(known)}: start each such member, check its address and the network, or run "
+                + "'rxraft remove' if it is permanently lost"
             : "",
         members.Filter(member => !transport.IsKnownNode(member)) is { IsEmpty: false } unknown
-            ? $"{self} has no usable address for {TextFormat.Nodes(unknown)}: put it into Peers, or run 'rxraft add' with it"
+            ? $"{self} has no usable address for {TextFormat.Nodes(unknown)}: add the address to Peers, or pass it to 'rxraft add'"
             : "").Filter(text => text != ""));
 }

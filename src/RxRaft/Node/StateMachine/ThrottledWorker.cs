@@ -18,7 +18,7 @@ internal sealed class ThrottledWorker(IScheduler background, IScheduler timers) 
     private TimeSpan pauseEnd, lastDuration;
     private bool isRunning, isUrgent;
 
-    /// <summary>The pause after a run is this many times as long as that run, which limits the share of a processor.</summary>
+    /// <summary>The pause after a run is this many times as long as that run, which limits its share of CPU time.</summary>
     public int PauseFactor { get; init; }
 
     public TimeSpan MinPause { get; init; }

@@ -5,10 +5,10 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>The context of one run of exclusive work: its fencing token, and a way to report progress. Thread-safe.</summary>
+/// <summary>The context of one execution of exclusive work: its fencing token, and a way to report progress. Thread-safe.</summary>
 /// <remarks>
-/// In a host, it can be injected in the scope of a leader service, a singleton service, a job and the handler of an outbox. Anywhere
-/// else, that throws an <see cref="InvalidOperationException"/>.
+/// In a host, it can be injected in the scope of a leader service, a singleton service, a job and the handler of an outbox. Anywhere else,
+/// injecting it throws an <see cref="InvalidOperationException"/>.
 /// </remarks>
 public class WorkContext
 {
@@ -25,7 +25,7 @@ public class WorkContext
     internal WorkContext(long fencingToken, Action? onFirstProgress, Action<string, Exception> abort)
         : this(() => fencingToken, onFirstProgress, abort) { }
 
-    /// <summary>Creates the context of a service that is constructed before its run begins.</summary>
+    /// <summary>Creates the context of a service that is constructed before its execution begins.</summary>
     internal WorkContext(Func<long> getToken, Action? onFirstProgress, Action<string, Exception>? abort) =>
         (this.getToken, this.onFirstProgress, OnAbort) = (getToken, onFirstProgress, abort);
 
@@ -33,14 +33,16 @@ public class WorkContext
     internal WorkContext(WorkContext run) : this(run.getToken, run.onFirstProgress, run.OnAbort) =>
         (Lease, GetStopReason) = (run.Lease, run.GetStopReason);
 
-    /// <summary>The fencing token of this run. No earlier holder of the same work had a higher one. Store it in 64 bits.</summary>
-    /// <remarks>A process can be paused just before a write. So send the token with each, and let the store reject lower ones.</remarks>
+    /// <summary>The fencing token of this execution. No earlier holder of the same work had a higher one. Store it in 64 bits.</summary>
+    /// <remarks>
+    /// A process can be paused just before a write. So send the token with each write, and let the store reject lower tokens.
+    /// </remarks>
     /// <exception cref="InvalidOperationException">The service has not started, as in its constructor in a standby.</exception>
     public long FencingToken => getToken();
 
-    internal RunLease Lease { get; init; } = new(static () => true, CancellationToken.None);
+    internal ExecutionLease Lease { get; init; } = new(static () => true, CancellationToken.None);
 
-    /// <summary>Returns why the run is cancelled, for the log; null while it is not.</summary>
+    /// <summary>Returns why the execution is cancelled, for the log; null while it is not.</summary>
     internal Func<string?> GetStopReason { get; init; } = static () => null;
 
     internal Action<string, Exception>? OnAbort { get; set; }
@@ -50,8 +52,9 @@ public class WorkContext
     /// <summary>Says that the work has succeeded in one round. Call it also after a round that has found nothing to do.</summary>
     /// <remarks>
     /// Progress ends a streak of failures with its backoff and its alarm, and restarts the progress timeout. Once work has called this,
-    /// a long run at the same owner no longer counts as progress. A job succeeds only by completing, so there the call only restarts
-    /// the timeout. In the handler of an outbox it has no effect. Later calls of a run cost at most a reading of the clock.
+    /// merely running for a long time at the same owner no longer counts as progress. A job succeeds only by completing, so there the call
+    /// only restarts the timeout. In the handler of an outbox it has no effect. Later calls in the same execution cost at most a reading of
+    /// the clock.
     /// </remarks>
     public void ReportProgress()
     {
@@ -59,7 +62,7 @@ public class WorkContext
         if (Volatile.Read(ref onFirstProgress) is not null) Interlocked.Exchange(ref onFirstProgress, null)?.Invoke();
     }
 
-    /// <summary>Counts the run as failed, and cancels it.</summary>
+    /// <summary>Counts the execution as failed, and cancels it.</summary>
     /// <param name="error">The cause, for alarms.</param>
     /// <param name="failure">For the log.</param>
     internal void Abort(string error, Exception failure)
@@ -73,7 +76,7 @@ public class WorkContext
         ? timeout
         : throw new ArgumentOutOfRangeException(name, timeout, "Use a progress timeout from 1 s to 30 days, or null for none");
 
-    /// <summary>Aborts the run when it has reported no progress for a time, until the result is disposed.</summary>
+    /// <summary>Aborts the execution when it has reported no progress for a time, until the result is disposed.</summary>
     /// <param name="timeout">Null for no limit.</param>
     internal IDisposable RequireProgress(TimeSpan? timeout, IScheduler timers)
     {
@@ -89,7 +92,7 @@ public class WorkContext
         });
     }
 
-    /// <summary>Keeps the run of work that has returned open until its cancellation, if it has a progress timeout.</summary>
+    /// <summary>Keeps the execution of work that has returned open until its cancellation, if it has a progress timeout.</summary>
     /// <remarks>Otherwise a loop that ends by mistake would escape that timeout. Not for work that must complete, such as a job.</remarks>
     internal async Task KeepTimeoutAfterReturnAsync(CancellationToken stop)
     {

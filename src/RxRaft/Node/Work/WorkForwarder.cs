@@ -36,7 +36,7 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         var (subscribed, ended) = (new TaskCompletionSource<IDisposable>(), new TaskCompletionSource<Exception?>());
         runEnded = ended;
         leaseLost.Register(() => observers.Run(() => ended.TrySetResult(null)));
-        var runGate = new Lock();       // held while the observer has a value of this run. Other runs must not wait for that
+        var runGate = new Lock();       // held while the observer has a value of this execution. Others must not wait for it
         var run = UnsubscribeAtEnd(subscribed.Task, ended.Task, runGate);
 
         // Within Rx's trampoline, endless work such as Repeat() returns its subscription before it starts, and so can be stopped.

@@ -4,9 +4,9 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>What a cursor has read: a reset or a mark, or else commands. There may be none, if only other entries were applied.</summary>
+/// <summary>What a cursor has read: a reset, a CaughtUp, or commands. There are none if only other entries were applied.</summary>
 /// <param name="Position">The cursor's position after the page. All commands have its history and its term.</param>
-/// <param name="Item">The reset or the mark.</param>
+/// <param name="Item">The reset or the CaughtUp item.</param>
 /// <param name="Commands">The commands.</param>
 internal sealed record FeedPage<TState>(FeedPosition Position, FeedItem<TState>? Item, CommandRing<RaftResult>.Copy Commands = default)
 {
@@ -14,7 +14,7 @@ internal sealed record FeedPage<TState>(FeedPosition Position, FeedItem<TState>?
     public bool IsFiltered { get; init; }
 }
 
-/// <summary>The place of one subscriber in the feed of a node. One call at a time, except for <see cref="Dispose"/>.</summary>
+/// <summary>The place of one subscriber in a node's change feed. One call at a time, except for <see cref="Dispose"/>.</summary>
 /// <remarks>Call <see cref="Read"/> until it returns null, and then <see cref="Wait"/>.</remarks>
 internal sealed class FeedCursor<TState> : IDisposable
 {
@@ -23,7 +23,7 @@ internal sealed class FeedCursor<TState> : IDisposable
     private readonly long firstConfirmation;
     private readonly FilterIndex<TState>.Subscriber? index;
     private (LogPosition Entry, TState State) start;
-    private long lastMarked;
+    private long lastCaughtUp;
     private long seenVersion, seenIndexVersion;
     private bool waitsForIndex;
     private bool isPositionKnown;       // whether the window has confirmed that the position is in its history
@@ -122,12 +122,12 @@ internal sealed class FeedCursor<TState> : IDisposable
     {
         // Before the window is read, so that the window has all that the confirmation covers.
         var confirmation = feed.Confirmations.Latest is { } latest && latest.Number >= firstConfirmation ? latest : null;
-        if (Mark(position, confirmation) is { } mark) return mark;
+        if (CreateCaughtUp(position, confirmation) is { } caughtUp) return caughtUp;
 
         // The index stops with the node, perhaps before its last commands.
         var mayUseIndex = isPositionKnown && position.History == history && feed.End is null;
         if (mayUseIndex && index?.FindAfter(position.Entry) is var (runs, indexedUpTo))
-            return runs is [] ? Mark(SkipTo(indexedUpTo, position), confirmation) : ReadRuns(position, runs);
+            return runs is [] ? CreateCaughtUp(SkipTo(indexedUpTo, position), confirmation) : ReadRuns(position, runs);
 
         var page = position.History == history ? feed.Window.Read(position.Entry) : ReadOtherHistory();
 
@@ -136,7 +136,7 @@ internal sealed class FeedCursor<TState> : IDisposable
 
         isPositionKnown = true;
         if (page.Reset is var (state, cause)) return CreateReset(new(history, page.Last), state, cause);
-        if (page.Last == position.Entry) return Mark(position, confirmation);
+        if (page.Last == position.Entry) return CreateCaughtUp(position, confirmation);
 
         pausesNext = page.IsAtEnd;
         return new(new(history, page.Last), Item: null, page.Commands);
@@ -163,12 +163,12 @@ internal sealed class FeedCursor<TState> : IDisposable
         return new(entry) { Reset = (state, ResetCause.OtherHistory) };
     }
 
-    private FeedPage<TState>? Mark(FeedPosition position, FeedConfirmation? confirmation)
+    private FeedPage<TState>? CreateCaughtUp(FeedPosition position, FeedConfirmation? confirmation)
     {
-        if (!isPositionKnown || confirmation is null || confirmation.Number == lastMarked) return null;
+        if (!isPositionKnown || confirmation is null || confirmation.Number == lastCaughtUp) return null;
         if (position.Index < confirmation.Index || !feed.Confirmations.IsRecent(confirmation)) return null;
 
-        lastMarked = confirmation.Number;
+        lastCaughtUp = confirmation.Number;
         return new(position, new FeedItem<TState>.CaughtUp { Position = position });
     }
 }

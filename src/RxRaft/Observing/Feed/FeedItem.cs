@@ -1,6 +1,6 @@
 namespace RxRaft;
 
-/// <summary>An item of the feed: a <see cref="Reset"/>, an <see cref="Applied"/> command, or the mark <see cref="CaughtUp"/>.</summary>
+/// <summary>An item of the change feed: a <see cref="Reset"/>, an <see cref="Applied"/> command, or <see cref="CaughtUp"/>.</summary>
 /// <typeparam name="TState">The state of the state machine.</typeparam>
 public abstract record FeedItem<TState>
 {
@@ -15,13 +15,13 @@ public abstract record FeedItem<TState>
         /// <summary>The state, or what a filter has selected of it.</summary>
         public required TState State { get; init; }
 
-        /// <summary>Why the feed sends it.</summary>
+        /// <summary>Why the change feed sends this reset.</summary>
         public ResetCause Cause { get; init; }
 
         /// <summary>Creates the error for a subscriber that allows no reset.</summary>
         internal static RaftRequestException CreateError(FeedPosition? after, ResetCause cause) => new(new RequestOutcome.Rejected(
             RejectionCause.ResetRequired,
-            $"the feed cannot continue after {after} without a reset: " + cause switch
+            $"the change feed cannot continue after {after} without a reset: " + cause switch
             {
                 ResetCause.TooOld => "the next commands are no longer kept. Allow a reset, or raise MaxFeedCommands and MaxFeedBytes",
                 ResetCause.Upgrade => "a new feature level has changed the state. Allow a reset",
@@ -29,7 +29,7 @@ public abstract record FeedItem<TState>
             }));
     }
 
-    /// <summary>A command that the state machine has applied. Duplicates and commands that threw are not in the feed.</summary>
+    /// <summary>A command that the state machine has applied. Duplicates and commands that threw are not in the change feed.</summary>
     /// <remarks>One pattern gives both with their types: <c>Applied { Command: Transfer transfer, Result: int left }</c>.</remarks>
     public sealed record Applied : FeedItem<TState>
     {
@@ -64,12 +64,12 @@ public abstract record FeedItem<TState>
     /// <summary>The subscriber is current. Repeated about once a second, so a longer silence means a fault.</summary>
     /// <remarks>
     /// All commands up to its position have been delivered. A leader has confirmed with a quorum that they include every command that had
-    /// completed before the subscription, and every one that had completed 2 s before the node sent this mark.
+    /// completed before the subscription, and every command that had completed 2 s before the node sent this item.
     /// </remarks>
     public sealed record CaughtUp : FeedItem<TState>;
 }
 
-/// <summary>Why a feed sends the whole state.</summary>
+/// <summary>Why a change feed sends the whole state.</summary>
 /// <remarks>The numbers are part of the protocol of remote clients, and must not change.</remarks>
 public enum ResetCause
 {

@@ -3,12 +3,12 @@ using System.Globalization;
 
 namespace RxRaft;
 
-/// <summary>A place in the feed of a cluster. It means the same at every node, so a subscription can continue anywhere.</summary>
+/// <summary>A position in the change feed. It means the same at every node, so a subscription can continue anywhere.</summary>
 /// <param name="History">The identity of the cluster. It changes when the cluster is re-created, restored or recovered.</param>
 /// <param name="Term">
 /// The term of the entry. It shows that an index was used again with the same identity, after disks were replaced by old copies.
 /// </param>
-/// <param name="Index">The index of the entry. Indexes in a feed have holes, because not every entry is an applied command.</param>
+/// <param name="Index">The index of the entry. Indexes in a feed have gaps, because not every entry is an applied command.</param>
 /// <remarks>To store a position, use its text: at most 54 ASCII characters, which need no escaping in a URL or an HTTP header.</remarks>
 public readonly record struct FeedPosition(ClusterIdentity History, Term Term, LogIndex Index) : IParsable<FeedPosition>
 {
@@ -20,7 +20,7 @@ public readonly record struct FeedPosition(ClusterIdentity History, Term Term, L
     /// <exception cref="FormatException">The text is not a position.</exception>
     public static FeedPosition Parse(string text) => TryParse(text, out var position)
         ? position
-        : throw new FormatException($"'{text}' is not a position in a feed: pass the text of a {nameof(FeedPosition)} unchanged");
+        : throw new FormatException($"'{text}' is not a change feed position: pass the text of a {nameof(FeedPosition)} unchanged");
 
     /// <summary>Reads the text that <see cref="ToString"/> has returned.</summary>
     /// <returns>False if the text is null, or not a position.</returns>

@@ -5,7 +5,7 @@ using System.Threading;
 namespace RxRaft;
 
 /// <summary>Reads the window once for all subscribers of a filter, and notes where the commands of their keys are. Thread-safe.</summary>
-/// <remarks>A command wakes only the subscribers of its keys. A mark, a reset and the end of the node wake them all.</remarks>
+/// <remarks>A command wakes only the subscribers of its keys. A CaughtUp item, a reset and the end of the node wake them all.</remarks>
 internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICommand<TState>, RaftResult> getKeys)
 {
     private readonly Lock gate = new();
@@ -37,8 +37,8 @@ internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICo
         var (version, confirmation, hasEnded) = (feed.Signal.Version, feed.Confirmations.Latest, feed.End is not null);
         var page = feed.Window.Read(indexedUpTo);
         var changes = page.Reset is null ? TryFindChanges(page) : null;
-        var isMarkDue = confirmation != announced && page.Last.Index >= confirmation!.Index;
-        if (isMarkDue) announced = confirmation;
+        var isCaughtUpDue = confirmation != announced && page.Last.Index >= confirmation!.Index;
+        if (isCaughtUpDue) announced = confirmation;
 
         var (woken, floor) = (new List<Action>(), changes is null ? page.Last.Index : feed.Window.LastDropped);
         bool continues;
@@ -53,7 +53,7 @@ internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICo
                 Signal(entry.Subscribers, woken);
             }
 
-            if (changes is null || isMarkDue || hasEnded) SignalAll(floor, hasGap: changes is null, woken);
+            if (changes is null || isCaughtUpDue || hasEnded) SignalAll(floor, hasGap: changes is null, woken);
             continues = isRunning = keys.Count > 0 && !hasEnded;
             if (!continues) feed.RemoveIndex(getKeys, this);
         }

@@ -96,7 +96,7 @@ internal sealed class LocalSubscription<TState> : IDisposable
                 throw FeedItem<TState>.Reset.CreateError(after, reset.Cause),
             FeedItem<TState>.Reset reset => reset with { State = reader.SelectState(reset.State) },
             null when reader.HasCommand => TakeCommand(),
-            var mark => mark,
+            var caughtUp => caughtUp,
         };
         return page is not null;
     }

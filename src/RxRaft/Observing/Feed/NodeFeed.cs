@@ -5,7 +5,7 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>The feed of one node. The thread that applies commands fills it, and each subscriber reads it with a cursor.</summary>
+/// <summary>The change feed of a node. The thread that applies commands fills it; each subscriber reads it with a cursor.</summary>
 internal sealed class NodeFeed<TState>
 {
     private readonly LocalNodeView node;

@@ -14,7 +14,7 @@ namespace RxRaft;
 /// <para>A window thus keeps at most what it counts, and parts of two states: the one before it, and that of one such result.</para>
 /// </remarks>
 /// <param name="maxBytes">The size of the window. A larger result is not measured to its end.</param>
-/// <param name="usesAllocations">False in virtual time, where a run must repeat exactly, which allocations do not.</param>
+/// <param name="usesAllocations">False in virtual time, where a simulation must repeat exactly, which allocations do not.</param>
 internal sealed class ResultSizes<TResult>(int maxBytes, bool usesAllocations)
 {
     /// <summary>A result may reach so much more than its command has allocated, before it is compared with the state.</summary>

@@ -4,7 +4,7 @@ using System.Linq;
 
 namespace RxRaft;
 
-/// <summary>A named selection of the feed, which a node makes before it sends anything.</summary>
+/// <summary>A named filter for the change feed, which a node applies before it sends anything.</summary>
 /// <typeparam name="TState">The state of the state machine.</typeparam>
 /// <typeparam name="TArgument">What the client sends. Use a tuple or a record for several values.</typeparam>
 /// <remarks>
@@ -23,8 +23,8 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
     /// <param name="name">Not empty, and different from the names of all other filters and queries.</param>
     /// <param name="selectState">Returns the state that a reset contains, with only what the subscriber needs.</param>
     /// <param name="includes">
-    /// Gets a command, its result and the argument, and says whether the subscriber gets that command. It should be true for all that
-    /// change the selected state.
+    /// Gets a command, its result and the argument, and says whether the subscriber gets that command. It should be true for all commands
+    /// that change the selected state.
     /// </param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public FeedFilter(string name, Func<TState, TArgument, TState> selectState, Func<ICommand<TState>, object?, TArgument, bool> includes)
@@ -77,7 +77,7 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
 
     internal override LiveResult BindResult(Fingerprint argument, QuerySerializers serializers) => throw RefuseAsQuery();
 
-    private static InvalidOperationException RefuseAsQuery() => new("This is the name of a filter, which only a feed can use");
+    private static InvalidOperationException RefuseAsQuery() => new("This is a change feed filter, which cannot be used as a query");
 }
 
 /// <summary>A <see cref="FeedFilter{TState, TArgument}"/> with its argument, as its method <c>For</c> returns it. Immutable.</summary>

@@ -9,7 +9,7 @@ namespace RxRaft;
 /// <summary>A query or a filter: a function with a name, by which remote clients can call it.</summary>
 /// <remarks>
 /// Create a <see cref="RaftQuery{TState, TResult}"/>, a <see cref="RaftQuery{TState, TArgument, TResult}"/>, or a
-/// <see cref="FeedFilter{TState, TArgument}"/>. Remote clients can use those in <see cref="RaftStateMachine.Queries"/>.
+/// <see cref="FeedFilter{TState, TArgument}"/>. Remote clients can use the ones listed in <see cref="RaftStateMachine.Queries"/>.
 /// </remarks>
 public abstract class RaftQuery
 {
@@ -94,7 +94,7 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     /// <para>
     /// Declarations add up. <b>After the first one, a command that none of them names counts as changing nothing.</b> A missed change
     /// fails a simulation. A real node logs it and corrects the observers: at once with <see cref="CommonNodeOptions.CheckDeterminism"/>,
-    /// as in Development, and otherwise in a slow sweep. Snapshots, migrations and restores need no declaration.
+    /// as in Development, and otherwise in a slow background check of all results. Snapshots, migrations and restores need no declaration.
     /// </para>
     /// <para>
     /// Keys are compared with <c>Equals</c>, so an observer whose key is an array or a list is rejected. The function
@@ -114,7 +114,7 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
 
     /// <summary>Declares keys that only the result of a command shows, such as a new id.</summary>
     /// <typeparam name="TCommand">A type of command, or a base type of several.</typeparam>
-    /// <typeparam name="TCommandResult">Its type of result, or a type that is derived from that.</typeparam>
+    /// <typeparam name="TCommandResult">Its type of result, or a type that is derived from it.</typeparam>
     /// <param name="keys">Gets a command and its result, and returns the arguments whose results may have changed.</param>
     /// <inheritdoc cref="ChangedBy{TCommand}(Func{TCommand, IEnumerable{TArgument}})" path="/*[self::returns or self::remarks]"/>
     public RaftQuery<TState, TArgument, TResult> ChangedBy<TCommand, TCommandResult>(

@@ -34,7 +34,7 @@ public static class KeptTypes
     /// <param name="typeName">A constant, with the name of the assembly.</param>
     public static void AddFields([DynamicallyAccessedMembers(AllFields)] string typeName) => Names.Enqueue(typeName);
 
-    /// <summary>Has a generic class of RxRaft compiled for the given type arguments. It does nothing at run time.</summary>
+    /// <summary>Makes the compiler generate a generic class of RxRaft for the given type arguments. It does nothing at run time.</summary>
     /// <param name="typeName">A constant, with the name of the assembly.</param>
     public static void AddHelper([DynamicallyAccessedMembers(PublicConstructors)] string typeName) => _ = typeName;
 

@@ -5,7 +5,7 @@ namespace RxRaft;
 
 /// <summary>A timer of Linux that counts the time in which the machine is suspended, like <see cref="NodeClock"/>. Thread-safe.</summary>
 /// <remarks>
-/// The timers of .NET do not. With them, a leader has to poll the clock for the end of its lease, which costs more processor time
+/// The timers of .NET do not. With them, a leader has to poll the clock for the end of its lease, which costs more CPU time
 /// than everything else that an idle node does. See timerfd_create(2).
 /// </remarks>
 internal sealed class BootTimeTimer : ISleeper

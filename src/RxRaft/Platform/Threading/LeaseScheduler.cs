@@ -6,8 +6,8 @@ namespace RxRaft;
 /// <remarks>
 /// Its timers run one at a time on a thread of its own, so they are punctual also when the thread pool is busy. Its stopwatches count
 /// the time in which the machine is suspended, and on Linux so do its timers. A leader keeps its lease in the same way (§6.4.1).
-/// Work that blocks delays all other timers, and an exception that escapes from it ends the process. Beyond 32 schedulers with one
-/// name in a process, further ones share the threads of those.
+/// Work that blocks delays all other timers, and an exception that escapes from it ends the process. If a process has more than 32
+/// schedulers with the same name, the additional schedulers share the threads of the first 32.
 /// </remarks>
 [Experimental("RXRAFT002")]
 public sealed class LeaseScheduler : LocalScheduler, IDisposable

@@ -15,7 +15,7 @@ internal abstract class TimeEnvironment
     /// <summary>The memory from which default limits are derived.</summary>
     public abstract long MemoryBytes { get; }
 
-    /// <summary>All bytes that the current thread has allocated. Always 0 in virtual time, whose runs must be repeatable.</summary>
+    /// <summary>All bytes that the current thread has allocated. Always 0 in virtual time, where simulations must be repeatable.</summary>
     public long AllocatedBytes => HasThreads ? GC.GetAllocatedBytesForCurrentThread() : 0;
 
     /// <summary>The default of <see cref="ProtocolOptions.MinTerm"/>. With null, terms stay small, and ignore the wall clock.</summary>

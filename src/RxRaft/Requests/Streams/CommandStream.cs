@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>One run of a stream: proposes the commands of a source without waiting for each, and enumerates the results.</summary>
+/// <summary>One attempt of a stream: proposes the commands of a source without waiting for each, and enumerates the results.</summary>
 /// <remarks>
 /// The stream has an ordered session to itself (<see cref="Payload.OpenSession.IsOrdered"/>). So the order is kept where commands are
 /// applied, whatever happens here or in the network, and no other caller waits for a gap of this stream. Only single attempts have a
@@ -31,8 +31,8 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private bool isDisposed;
 
     /// <param name="streams">What the streams of a node or remote client share.</param>
-    /// <param name="name">None for a stream that no later run can continue.</param>
-    /// <param name="getCommands">Returns the user's commands after those that earlier runs have applied.</param>
+    /// <param name="name">None for a stream that no later attempt can continue.</param>
+    /// <param name="getCommands">Returns the user's commands after those that earlier attempts have applied.</param>
     /// <param name="cancellationToken">Ends the stream.</param>
     public CommandStream(
         CommandStreams<TCommand, TResult> streams, Option<StreamName> name, Func<long, IAsyncEnumerable<TCommand>> getCommands,
@@ -158,9 +158,9 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     {
         for (var failures = 1; ; failures++)
         {
-            // A claim needs a session that is newer than those of all earlier runs.
+            // A claim needs a session that is newer than those of all earlier attempts.
             var idle = name.IsNone ? FindIdleSession() : null;
-            var next = idle ?? await streams.OpenSessionForRun(cancellationToken).ContinueInline();
+            var next = idle ?? await streams.OpenSessionForAttempt(cancellationToken).ContinueInline();
 
             // A restored cluster may have lost the first commands, and the next one would leave a gap.
             if (earlierSession is not null && earlierSession.ClusterIdentity != next.ClusterIdentity) throw CreateExpired(earlierSession);
@@ -177,7 +177,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         long count;
         try
         {
-            count = await streams.ClaimForRun(claim, next, cancellationToken).ContinueInline();
+            count = await streams.ClaimForAttempt(claim, next, cancellationToken).ContinueInline();
         }
         catch (RaftRequestException failure) when (failure.Cause == RejectionCause.SessionExpired)
         {

@@ -4,7 +4,8 @@ namespace RxRaft;
 /// <remarks>
 /// The applied commands are always the first ones of the stream, without a gap: at least <see cref="AppliedCount"/>, and at most
 /// <see cref="UncertainCount"/> more. No later command was applied, and none ever will be. For a named stream, both numbers
-/// count only this run. An exception of the source is passed on unchanged, unless it would wrongly say that a retry is safe.
+/// count only the commands of this attempt. An exception of the source is passed on unchanged, unless it would wrongly say that a retry is
+/// safe.
 /// </remarks>
 public sealed class CommandStreamException : RaftException
 {
@@ -21,19 +22,19 @@ public sealed class CommandStreamException : RaftException
     public long AppliedCount { get; }
 
     /// <summary>
-    /// The number of commands after those that may have been applied, or may still be. If it is 0, a new stream can safely begin with
-    /// the command after the applied ones. Otherwise no read of the state can tell where to begin, because they may be applied after it:
-    /// only a stream of <c>ProposeResumable</c> can be continued.
+    /// The number of further commands, after <see cref="AppliedCount"/>, that may have been applied or may still be applied. If it is 0, a
+    /// new stream can safely begin with the command after the applied ones. Otherwise no read of the state can tell where to begin, because
+    /// these commands may be applied after the read. Then only a stream of <c>ProposeResumable</c> can be continued.
     /// </summary>
     public int UncertainCount { get; }
 
-    /// <summary>Whether no command of this run was or may be applied. <c>ProposeResumable</c> can run again in any case.</summary>
+    /// <summary>Whether no command of this attempt was or may be applied. <c>ProposeResumable</c> can always be retried.</summary>
     public override bool IsRetrySafe => AppliedCount == 0 && UncertainCount == 0;
 
     private static string CreateMessage(long appliedCount, int uncertainCount, Exception cause)
     {
         ArgumentNullException.ThrowIfNull(cause);
         var rest = uncertainCount == 0 ? "no later one" : TextFormat.Invariant($"perhaps up to {uncertainCount} more");
-        return TextFormat.Invariant($"The first {appliedCount} commands of this run were applied, and {rest}. {cause.Message}");
+        return TextFormat.Invariant($"The first {appliedCount} commands of this attempt were applied, and {rest}. {cause.Message}");
     }
 }

@@ -25,22 +25,22 @@ internal sealed class CommandStreams<TCommand, TResult>(
         return CreateResults(name: None, _ => commands);
     }
 
-    /// <summary>Returns the results of the remaining commands of a named stream. Each enumeration is a run of its own.</summary>
+    /// <summary>Returns the results of the remaining commands of a named stream. Each enumeration is a new attempt.</summary>
     public IAsyncEnumerable<TResult> Resume(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining)
     {
         ArgumentNullException.ThrowIfNull(getRemaining);
         return CreateResults(CheckName(name), count => getRemaining(count) ?? throw CreateNullSource(name));
     }
 
-    /// <summary>Removes a named stream with its count, and ends its current run.</summary>
+    /// <summary>Removes a named stream with its count, and ends its current attempt.</summary>
     public Task Forget(string name, CancellationToken cancellationToken) => Forget(CheckName(name), cancellationToken);
 
     /// <summary>Opens an ordered session. It waits through an outage.</summary>
-    public Task<ClientSession> OpenSessionForRun(CancellationToken cancellationToken) =>
+    public Task<ClientSession> OpenSessionForAttempt(CancellationToken cancellationToken) =>
         RepeatWithoutLimit(end => channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken);
 
     /// <summary>Claims a stream, and returns the number of its applied commands. It waits through an outage.</summary>
-    public Task<long> ClaimForRun(Payload.ClaimStream claim, ClientSession session, CancellationToken cancellationToken) =>
+    public Task<long> ClaimForAttempt(Payload.ClaimStream claim, ClientSession session, CancellationToken cancellationToken) =>
         RepeatWithoutLimit(end => channel.ClaimStream(claim, session.ClusterIdentity, end, cancellationToken), cancellationToken);
 
     /// <summary>Returns whether a stream waits and tries again. A cluster without space is an outage too, and has an alarm.</summary>

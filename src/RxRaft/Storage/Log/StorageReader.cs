@@ -28,7 +28,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterName cluster, Node
 
         var data = others.Filter(StorageFileNames.IsData).Strict();
         throw new StorageUnusableException(files.Directory, data.IsEmpty
-            ? $"it has files or directories that are not those of a node ({string.Join(", ", others.Take(3))}): "
+            ? $"it has files or directories that do not belong to a node ({string.Join(", ", others.Take(3))}): "
                 + "move them elsewhere, or give the node an empty directory of its own"
             : $"it has files ({string.Join(", ", data.Take(3))}), but none named {StorageFileNames.Identity}: "
                 + "a node that started here could have forgotten its vote");

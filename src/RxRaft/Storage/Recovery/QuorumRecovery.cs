@@ -113,7 +113,8 @@ internal static class QuorumRecovery
 
         return log.Size - log.GetSizeUpTo(kept) <= MaxRewrittenBytes
             ? new(state.CurrentTerm, None, log.Snapshot, log.Base, kept, log.EntriesAfter(kept), log.Last) { Metadata = state.Metadata }
-            : throw new RecoveryRefusedException("The log is too large to be rewritten in place: back up this directory, and restore that");
+            : throw new RecoveryRefusedException(
+                "The log is too large to be rewritten in place: back up this directory and restore the backup");
     }
 
     private static void Write(IFileSystem files, StoppedStorage own, Effect.Persist change, Snapshot snapshot)

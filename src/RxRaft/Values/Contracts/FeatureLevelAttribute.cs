@@ -33,7 +33,8 @@ public sealed class FeatureLevelAttribute : Attribute
     /// <summary>The first level at which the declaration no longer exists, above <see cref="Added"/>. By default there is none.</summary>
     /// <remarks>
     /// From this level, no rule may read a removed member. A removed command, value or type is rejected, and <c>UpgradeState</c> must take
-    /// it out of the state. Delete the declaration in a later release, which raises <see cref="RaftStateMachine.MinFeatureLevel"/>.
+    /// it out of the state. Delete the declaration in a later release, which raises <see cref="RaftStateMachine.MinFeatureLevel"/>. Until
+    /// then, a removed member stays in snapshots, so clear private data in <c>UpgradeState</c>.
     /// </remarks>
     public int Removed { get; init; } = Never;
 }

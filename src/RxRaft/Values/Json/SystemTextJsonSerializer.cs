@@ -10,7 +10,8 @@ namespace RxRaft;
 /// <c>Either</c>, <c>Fin</c>, <c>Validation</c>, <c>Error</c>, <c>Seq</c>, <c>Arr</c>, <c>Lst</c>, <c>Set</c>, <c>HashSet</c>, <c>Map</c>
 /// and <c>HashMap</c>. So that all machines read the same value, the sorted collections of .NET get <see cref="StringComparer.Ordinal"/>
 /// for strings, and a local <see cref="DateTime"/> becomes one in UTC. Enums are written as names, and computed members are left out.
-/// <see cref="FeatureLevelAttribute"/> and <see cref="StoredNameAttribute"/> apply. Converters in the options take precedence. Thread-safe.
+/// <see cref="FeatureLevelAttribute"/> and <see cref="StoredNameAttribute"/> apply. Converters in the options take precedence, but a
+/// <c>JsonStringEnumConverter</c> and the <c>DictionaryKeyPolicy</c> are ignored. Thread-safe.
 /// </remarks>
 public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IRequestSerializer<T>
 {

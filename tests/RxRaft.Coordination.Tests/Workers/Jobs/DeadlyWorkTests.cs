@@ -14,7 +14,7 @@ namespace RxRaft.Coordination;
 public sealed class DeadlyWorkTests
 {
     private readonly Queue<NodeId> doomed = [];
-    private readonly List<NodeId> deaths = [];
+    private readonly List<NodeId> crashes = [];
 
     [Theory]
     [InlineData("job", "JobFailing"), InlineData("service", "PartitionsUnserved"), InlineData("partition", "PartitionsUnserved")]
@@ -32,17 +32,17 @@ public sealed class DeadlyWorkTests
             alarms.UnionWith(raised.Where(one => one.Message.Contains(CrashLoop.Error)).Select(one => one.Kind.Name));
         }
 
-        Assert.InRange(deaths.Count, 5, 12);
+        Assert.InRange(crashes.Count, 5, 12);
         Assert.InRange(secondsWithoutQuorum, 0, 10);
         Assert.Equal([alarm], alarms);
     }
 
     [Fact]
-    public void Two_deaths_in_a_row_do_not_delay_healthy_work()
+    public void Two_crashes_in_a_row_do_not_delay_healthy_work()
     {
         using var fleet = new WorkerFleet();
         var workers = "abc".ToDictionary(name => $"{name}", name => fleet.Add($"{name}", partitions: 1));
-        for (var death = 0; death < 2; death++)
+        for (var crash = 0; crash < 2; crash++)
         {
             fleet.Kill(workers[fleet.Running.Single().Worker]);
             fleet.Advance(11);
@@ -74,11 +74,11 @@ public sealed class DeadlyWorkTests
     {
         using var fleet = new WorkerFleet(nodes: 1);
         var workers = "abcdef".ToDictionary(name => $"{name}", name => fleet.Add($"{name}", partitions: 1));
-        for (var death = 0; death < 4; death++)
+        for (var crash = 0; crash < 4; crash++)
         {
-            if (death == 2) fleet.Cluster.Pause(fleet.Cluster.Nodes[0], TimeSpan.FromSeconds(6));
+            if (crash == 2) fleet.Cluster.Pause(fleet.Cluster.Nodes[0], TimeSpan.FromSeconds(6));
             fleet.Kill(workers[fleet.Running.Single().Worker]);
-            fleet.Advance(death == 2 ? 22 : 11);
+            fleet.Advance(crash == 2 ? 22 : 11);
         }
 
         Assert.Empty(fleet.Running);
@@ -89,9 +89,9 @@ public sealed class DeadlyWorkTests
     {
         using var fleet = new WorkerFleet { ReportsProgress = false };
         var owner = fleet.Add("first", partitions: 1);
-        for (var death = 0; death < 9; death++)
+        for (var crash = 0; crash < 9; crash++)
         {
-            var next = fleet.Add($"next{death}", partitions: 1);
+            var next = fleet.Add($"next{crash}", partitions: 1);
             fleet.Advance(360);
             fleet.Kill(owner);
             fleet.Advance(13);
@@ -138,7 +138,7 @@ public sealed class DeadlyWorkTests
     {
         using var fleet = new WorkerFleet(nodes: 1);
         var workers = "abcd".ToDictionary(name => $"{name}", name => fleet.Add($"{name}", partitions: 1));
-        for (var death = 0; death < 3; death++)
+        for (var crash = 0; crash < 3; crash++)
         {
             fleet.Cluster.RunUntil(_ => fleet.Running.Count == 1, TimeSpan.FromSeconds(12));
             fleet.Kill(workers[fleet.Running.Single().Worker]);
@@ -163,8 +163,8 @@ public sealed class DeadlyWorkTests
     private void Kill(SimulatedCluster cluster, NodeId node)
     {
         cluster.KillProcess(node);
-        cluster.Schedule(TimeSpan.FromSeconds(Math.Min(300, 10 << deaths.Count(dead => dead == node))), () => cluster.Restart(node));
-        deaths.Add(node);
+        cluster.Schedule(TimeSpan.FromSeconds(Math.Min(300, 10 << crashes.Count(dead => dead == node))), () => cluster.Restart(node));
+        crashes.Add(node);
     }
 
     private sealed class Work(DeadlyWorkTests test, NodeId node, IServiceProvider services, bool isService)

@@ -163,7 +163,7 @@ public sealed class JobAttemptTests : JobScenario
     }
 
     [Fact]
-    public void Death_of_its_process_uses_up_an_attempt()
+    public void Crash_of_its_process_uses_up_an_attempt()
     {
         Configure = job => job.MaxAttempts = 1;
         AddReplicas("a", "b");

@@ -10,7 +10,7 @@ internal sealed class JobModel(JobModel.Release release)
     private readonly List<long> waiting = [];
     private long seenUntil, heldUntil, startedAt, lastCompleted = -1;
     private long? toSkip;
-    private int deaths;
+    private int crashes;
     private bool isPaused;
     private Run? open;
 
@@ -57,7 +57,7 @@ internal sealed class JobModel(JobModel.Release release)
 
     public void Complete()
     {
-        (lastCompleted, deaths, heldUntil) = (open!.Time, 0, 0);
+        (lastCompleted, crashes, heldUntil) = (open!.Time, 0, 0);
         End("completed");
     }
 
@@ -65,15 +65,15 @@ internal sealed class JobModel(JobModel.Release release)
 
     public void Throw(long now)
     {
-        (deaths, heldUntil) = (0, 0);
+        (crashes, heldUntil) = (0, 0);
         open!.RetryAt = now + Math.Min(release.Backoff << open.Failures, 4 * release.Backoff);
         CountFailure(isLast: open.Failures + 1 >= release.MaxAttempts);
     }
 
     public void Die(long now)
     {
-        deaths = now - startedAt < 360 ? deaths + 1 : 1;
-        heldUntil = deaths < 3 ? 0 : startedAt + Math.Min(20L << (deaths - 3), 360);
+        crashes = now - startedAt < 360 ? crashes + 1 : 1;
+        heldUntil = crashes < 3 ? 0 : startedAt + Math.Min(20L << (crashes - 3), 360);
         CountFailure(isLast: false);
     }
 
@@ -98,7 +98,7 @@ internal sealed class JobModel(JobModel.Release release)
     {
         if (open?.Time == time)
         {
-            (deaths, heldUntil) = (0, 0);
+            (crashes, heldUntil) = (0, 0);
             End("skipped by an operator");
         }
         else if (waiting.Remove(time))

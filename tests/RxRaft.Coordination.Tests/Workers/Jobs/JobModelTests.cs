@@ -25,7 +25,7 @@ public sealed class JobModelTests
         for (var seed = 1; seed <= 1_000 * CampaignSeeds.Count; seed++) new History((ulong)seed).Check();
     }
 
-    /// <summary>One random year of a job, with failures, deaths, deployments and operators.</summary>
+    /// <summary>One random year of a job, with failures, crashes, deployments and operators.</summary>
     private sealed class History
     {
         private readonly ulong seed;
@@ -123,7 +123,7 @@ public sealed class JobModelTests
             var kind = random.NextInt(9);
             if (kind is 0 or 1)
             {
-                Step(new JobInput.OwnerLost(HasDied: true));
+                Step(new JobInput.OwnerLost(HasCrashed: true));
                 model.Die(now);
                 return;
             }
@@ -131,7 +131,7 @@ public sealed class JobModelTests
             // In an outage, the report may follow the loss of the job.
             var outcome = kind < 4 ? AttemptOutcome.Interrupted : kind < 7 ? AttemptOutcome.Failed : AttemptOutcome.Completed;
             var report = new JobInput.Ended(Guid.Empty, new(token, outcome, TimeSpan.Zero, "error"));
-            if (random.NextBool(0.3)) Step(new JobInput.OwnerLost(HasDied: false));
+            if (random.NextBool(0.3)) Step(new JobInput.OwnerLost(HasCrashed: false));
             for (var copies = Choose(1, 1, 2); copies > 0; copies--) Step(report);
 
             if (outcome == AttemptOutcome.Interrupted) model.Interrupt();

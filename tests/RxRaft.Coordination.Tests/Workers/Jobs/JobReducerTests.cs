@@ -46,7 +46,7 @@ public sealed class JobReducerTests
         for (var outage = 0; outage < 5; outage++)
         {
             Assert.True(Ask(hours: 3));
-            Step(new JobInput.OwnerLost(HasDied: true), hours: 3);
+            Step(new JobInput.OwnerLost(HasCrashed: true), hours: 3);
             End(AttemptOutcome.Interrupted, hours: 3);
         }
 
@@ -56,10 +56,10 @@ public sealed class JobReducerTests
     [Fact]
     public void Last_attempt_counts_if_its_process_was_only_cut_off()
     {
-        for (var death = 0; death < 2; death++)
+        for (var crash = 0; crash < 2; crash++)
         {
             Ask(hours: 3);
-            Step(new JobInput.OwnerLost(HasDied: true), hours: 3);
+            Step(new JobInput.OwnerLost(HasCrashed: true), hours: 3);
         }
 
         End(AttemptOutcome.Completed, hours: 3);
@@ -82,7 +82,7 @@ public sealed class JobReducerTests
     {
         Ask(hours: 3);
         var late = new JobInput.Ended(Guid.Empty, new(token, AttemptOutcome.Completed, TimeSpan.Zero));
-        Step(new JobInput.OwnerLost(HasDied: true), hours: 3);
+        Step(new JobInput.OwnerLost(HasCrashed: true), hours: 3);
         Ask(hours: 3);
         Step(late, hours: 3);
 
@@ -94,7 +94,7 @@ public sealed class JobReducerTests
     {
         Ask(hours: 3);
         Step(new JobInput.Restored(IsClone: false), hours: 3);
-        Step(new JobInput.OwnerLost(HasDied: true), hours: 4);
+        Step(new JobInput.OwnerLost(HasCrashed: true), hours: 4);
 
         Assert.Equal((true, 0), (Ask(hours: 4), job.Current!.Failures));
     }

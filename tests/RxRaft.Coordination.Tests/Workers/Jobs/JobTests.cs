@@ -92,7 +92,7 @@ public sealed class JobTests : JobScenario
 
         AddReplicas("a");
 
-        Assert.Matches(@"in UTC. Its next runs are: \w{3} \S+-01 03:00:00 \+00:00, .*-02 .*-03 ", string.Join('\n', lines));
+        Assert.Matches(@"in UTC. It is next due at: \w{3} \S+-01 03:00:00 \+00:00, .*-02 .*-03 ", string.Join('\n', lines));
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class DuplicateCommandTests
         store.Cluster.Await(store.Append(client, "k", "0"));
         store.RunForMilliseconds(500);                                      // until the leader keeps no entries for the client
 
-        store.Cluster.Network.CutLink(leader, client);
+        store.Cluster.Network.BlockLink(leader, client);
         var request = store.Append(client, "k", "1");
         store.RunForMilliseconds(20);
         store.Cluster.Await(store.Append(other, "k", "2"));                       // its session replaces that of the client

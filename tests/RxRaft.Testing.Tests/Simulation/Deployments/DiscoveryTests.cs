@@ -31,7 +31,7 @@ public sealed class DiscoveryTests
     public void New_node_stays_a_learner_until_it_reaches_all_voters()
     {
         using var store = StartWithValue(nodes: 3, newNodes: 1);
-        store.Cluster.Network.CutLink(S4, store.Follower);
+        store.Cluster.Network.BlockLink(S4, store.Follower);
 
         store.Redeploy(S4, listed: ClusterConfiguration.Of(1, 2, 3, 4));
         store.RunForMilliseconds(2_000);

@@ -18,7 +18,7 @@ public sealed class RefusedConnectionTests
             if (down > 0) store.Cluster.PowerOff(store.Follower);
             var (cluster, old, follower, random) = (store.Cluster, store.Leader, store.Follower, new SeededRandom(seed));
             var elections = store.Collect<Reason.ElectionStarted>();
-            foreach (var node in toSeq(cluster.Nodes).Filter(_ => random.NextBool(0.5))) cluster.Network.CutLink(old, node);
+            foreach (var node in toSeq(cluster.Nodes).Filter(_ => random.NextBool(0.5))) cluster.Network.BlockLink(old, node);
             _ = store.Put(old, "other", "value");
             cluster.RunFor(FromMilliseconds(1));
             cluster.Network.HealAll();

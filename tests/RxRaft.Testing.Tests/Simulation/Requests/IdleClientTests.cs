@@ -72,7 +72,7 @@ public sealed class IdleClientTests : IDisposable
     public void Command_that_may_have_been_applied_is_not_repeated_after_its_session_has_expired()
     {
         cluster.Await(Deposit(follower, 1));
-        cluster.Network.CutLink(leader, follower);
+        cluster.Network.BlockLink(leader, follower);
         var request = Deposit(follower, 1_000);
         cluster.RunFor(TimeSpan.FromMilliseconds(20));
         cluster.Network.IsolateNode(follower);
@@ -102,7 +102,7 @@ public sealed class IdleClientTests : IDisposable
 
     private void LoseNextMessage()
     {
-        cluster.Network.CutLink(follower, leader);
+        cluster.Network.BlockLink(follower, leader);
         cluster.Schedule(TimeSpan.FromMilliseconds(10), cluster.Network.HealAll);
     }
 }

@@ -89,7 +89,7 @@ public sealed class StoredResultTests : IDisposable
         cluster.Await(Node(follower).ProposeInOrder(Observable.Return("ordinary")).ToTask());        // opens the session
 
         // The follower forwards the commands, but learns of them only from a snapshot.
-        cluster.Network.CutLink(leader, follower);
+        cluster.Network.BlockLink(leader, follower);
         var results = new List<int>();
         var stream = Node(follower).ProposeInOrder(Seq("ordinary", "NaN", "ordinary").ToObservable()).Do(share => results.Add(share.Count));
         var ended = stream.ToTask();

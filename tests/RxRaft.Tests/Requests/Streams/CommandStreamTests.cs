@@ -111,7 +111,7 @@ public sealed class CommandStreamTests : IDisposable
         Run(Follower.ProposeInOrder(Of("1", "2", "throws", "3")));
 
         Assert.IsType<CommandFailedException>(AssertFailed(applied: 2, uncertain: 0));
-        Assert.StartsWith("The first 2 commands of this run were applied, and no later one.", error!.Message, StringComparison.Ordinal);
+        Assert.StartsWith("The first 2 commands of this attempt were applied, and no later one.", error!.Message, StringComparison.Ordinal);
     }
 
     [Fact]

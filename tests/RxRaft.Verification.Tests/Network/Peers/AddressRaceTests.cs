@@ -15,7 +15,7 @@ public sealed class AddressRaceTests
     {
         var (tool, host4) = (new Host(world, 1), World.GetAddress(8).Address);
         foreach (var dead in world.Sockets.Names["a.test"] = [host4, host4, Host6])
-            world.Sockets.GetPath(tool.Process.Host, dead).IsCut = true;
+            world.Sockets.GetPath(tool.Process.Host, dead).IsBlocked = true;
 
         Check(AddressFamily.InterNetwork, 10, 10, (10, host4));
         Check(AddressFamily.InterNetworkV6, 10, 10, (10, Host6));
@@ -81,10 +81,10 @@ public sealed class AddressRaceTests
     {
         var (a, b, plan) = (new Peer(world, 1, []), new ScriptedPeer(world, 2) { Welcome = null }, world.Plan);
         var dead = new Host(world, 8);
-        a.PathTo(b).IsCut = a.PathTo(dead).IsCut = true;
+        a.PathTo(b).IsBlocked = a.PathTo(dead).IsBlocked = true;
         a.Transport.SetMembers(NodeMap.From([(new NodeId(2), new MemberRoute(Seq($"{b.Address}", $"{dead.Address}"), true, []))]), default);
         world.Run(3.5 * plan.KeepAlive);
-        a.PathTo(b).IsCut = false;
+        a.PathTo(b).IsBlocked = false;
         world.Run(3 * plan.KeepAlive);
         world.Check(a.SocketCount == 3, "A handshake ends the other attempts only at its address");
 

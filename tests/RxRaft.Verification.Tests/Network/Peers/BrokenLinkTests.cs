@@ -51,7 +51,7 @@ public sealed class BrokenLinkTests
     public void Cut_link_recovers_within_one_interval() => Script.Play(world =>
     {
         var ((a, b), plan) = (Peer.StartPair(world), world.Plan);
-        (a.PathTo(b).IsCut, b.PathTo(a).IsCut) = world.Pick((true, true), (true, false), (false, true));
+        (a.PathTo(b).IsBlocked, b.PathTo(a).IsBlocked) = world.Pick((true, true), (true, false), (false, true));
         world.Await(() => !a.Reaches(b), 250, plan.Overdue + plan.Ping + plan.Pong, "A silent peer is unreachable");
         var duration = world.Pick(1_100, 7_000) + world.Draw(0, 100);
         world.Run(duration);

@@ -79,7 +79,7 @@ public sealed class ChangingPeerTests
         world.Run(1);
         world.Check(a.Attempts[^1].Target.Equals(moved.Address), "The address that has worked comes first");
         world.Run(plan.MaxDelay + 100);
-        a.PathTo(moved).IsCut = true;
+        a.PathTo(moved).IsBlocked = true;
         world.Run(plan.Pong + plan.Ping + plan.Overdue);        // the connection is overdue, so silence after its end is no refusal
         moved.Stop();
         world.Run(500);
@@ -92,7 +92,7 @@ public sealed class ChangingPeerTests
         world.Run(50);
         old = new(world, 2, []);
         a.CheckDelivery(old, 3 * plan.KeepAlive + plan.MinDelay + plan.Connect);
-        a.PathTo(moved).IsCut = false;
+        a.PathTo(moved).IsBlocked = false;
         moved = new(world, 2, [], at: 8);
         third = new(world, 2, [], at: 9);
         world.Await(() => third.Opened > 0, plan.HandshakeTimeout + 700, "After a copy, the other addresses come first");

@@ -96,7 +96,7 @@ public sealed class NameLookupTests
         var (tool, b, timeout) = (new Host(world, 1), new Peer(world, 2, []), world.Draw(800, 1_500));
         var (first4, second4) = (World.GetAddress(8).Address, World.GetAddress(9).Address);
         foreach (var dead in world.Sockets.Names[Name.Host] = [first4, second4, First6, Second6])
-            world.Sockets.GetPath(tool.Process.Host, dead).IsCut = true;
+            world.Sockets.GetPath(tool.Process.Host, dead).IsBlocked = true;
         var failing = Dial(Name, default);
         world.Await(() => failing.IsCompleted, timeout + 750, timeout + 755, "Each address starts after 250 ms, and has the whole timeout");
         world.Check(

@@ -91,7 +91,7 @@ internal sealed class Bookkeeping(Shop shop)
 
     private void ReportLoss(Job job) => shop.OnLeaseLost(job, "the singleton service");
 
-    private bool IsExcused(string kind, string name) => !Store.CanBeServed(name) || shop.Swarm.MayWaitAfterDeaths($"{kind}:{name}");
+    private bool IsExcused(string kind, string name) => !Store.CanBeServed(name) || shop.Swarm.MayWaitAfterCrashes($"{kind}:{name}");
 
     private bool IsOnTime() => !IsLate || IsExcused("job", Closing) || WasWallClockWrong;
 

@@ -40,7 +40,7 @@ internal sealed class Exports(Swarm swarm)
     private bool KeepsFailing => swarm.Now - servedAt > MaxUnreportedTime
         && (failuresInRow >= MaxUnreportedFailures || (style >= Style.CatchesAndReports && active.Count > 0));
 
-    private bool MayBeSlowedDown => swarm.MayWaitAfterDeaths("service:export") || swarm.MayWaitAfterDeaths("job:export");
+    private bool MayBeSlowedDown => swarm.MayWaitAfterCrashes("service:export") || swarm.MayWaitAfterCrashes("job:export");
 
     public static string GetReportRule(string work) => $"{work} that keeps failing is reported";
 

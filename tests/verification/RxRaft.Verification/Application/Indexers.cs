@@ -53,7 +53,7 @@ internal sealed class Indexers
 
     private IEnumerable<string> Unserved => Partitions.Where(partition => !Store.IsServed(partition));
 
-    private IEnumerable<string> Late => Unserved.Where(partition => !shop.Swarm.MayWaitAfterDeaths($"group:{Group}", partition));
+    private IEnumerable<string> Late => Unserved.Where(partition => !shop.Swarm.MayWaitAfterCrashes($"group:{Group}", partition));
 
     private IEnumerable<string> Neglected => Late.Where(partition => Store.CanBeServed(partition) && !HasCrashLoop());
 

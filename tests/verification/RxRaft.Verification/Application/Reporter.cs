@@ -23,7 +23,7 @@ internal sealed class Reporter(Shop shop)
         shop.Register((_, raft) => raft.AddWorkers());
         shop.RepairProcessesAt(WorkerAlarms.PartitionsUnserved);
         shop.ExpectProgress("a single worker works", shop.AddJob(process => process == Client, JoinAsync),
-            job => job.HasWaitedFor(3) && !shop.Swarm.MayWaitAfterDeaths("group:reporters", "partition 0"));
+            job => job.HasWaitedFor(3) && !shop.Swarm.MayWaitAfterCrashes("group:reporters", "partition 0"));
         shop.ExpectAlarm(WorkerAlarms.PartitionsUnserved, "the death of the last worker", HasDied, promptSeconds: 52);
     }
 

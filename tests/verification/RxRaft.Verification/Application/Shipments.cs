@@ -79,7 +79,7 @@ internal sealed class Shipments(Swarm swarm)
         for (var partition = 0; partition < servedAt.Length; partition++)
         {
             var canBeServed = Replicas.Any(replica => replica.IsHealthy && !Fails(replica, partition));
-            if (!canBeServed || swarm.MayWaitAfterDeaths($"group:{Group}", $"partition {partition}")) servedAt[partition] = swarm.Now;
+            if (!canBeServed || swarm.MayWaitAfterCrashes($"group:{Group}", $"partition {partition}")) servedAt[partition] = swarm.Now;
             if (swarm.Now - servedAt[partition] > limit && swarm.Now - changedAt > limit)
                 problem = $"Partition {partition} has waited for {limit}. The faults are: {string.Join(", ", Active)}";
         }

@@ -81,7 +81,7 @@ internal sealed class Shop
     public static void Configure(Swarm swarm)
     {
         var random = new SeededRandom(swarm.Seed ^ 0x0FF1CE).Fork();
-        swarm.Definition.RulesAllowForDeaths = true;
+        swarm.Definition.RulesAllowForCrashes = true;
         var exports = new Exports(swarm);
         Action[] backOffice = [exports.AddAsLeaderWork, exports.AddAsSingleton, exports.AddAsJob, new Payments(swarm).Add];
         if (random.NextBool(swarm.IsLong ? 0.9 : 0.08)) backOffice[random.NextInt(swarm.IsLong ? 3 : 4)]();

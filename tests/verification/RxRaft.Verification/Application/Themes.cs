@@ -15,7 +15,7 @@ internal static class Themes
         ["wrong clock", "outage", "timer", "failed transfer"],
         ["restore", "recovery", "change of members", "upgrade to", "invalid setting"],
         ["isolation", "full disk", "damaged snapshot", "out of memory", "lossy", "stalled"],
-        ["slow disk", "burst", "one-way cut", "slow handshakes", "lost disk"],
+        ["slow disk", "burst", "one-way partition", "slow handshakes", "lost disk"],
     ];
 
     /// <summary>Returns a function that gives the faults of one theme, or of none, a high weight.</summary>

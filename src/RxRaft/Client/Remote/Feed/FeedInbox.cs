@@ -6,7 +6,7 @@ using RxRaft.Wire;
 
 namespace RxRaft;
 
-/// <summary>A message of the feed with the data of its fragments.</summary>
+/// <summary>A message of the change feed with the data of its fragments.</summary>
 internal sealed record ArrivedMessage(FeedMessage Message, ReadOnlyMemory<byte>[] Parts, MonotonicTime ArrivedAt)
 {
     public ReadOnlyMemory<byte> JoinParts()

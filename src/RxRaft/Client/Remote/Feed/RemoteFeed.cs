@@ -9,7 +9,7 @@ using RxRaft.Wire;
 
 namespace RxRaft;
 
-/// <summary>Reads the feed for the subscribers of a client. Each moves between the nodes with its own position. Thread-safe.</summary>
+/// <summary>Reads the change feed for a client's subscribers. Each moves between the nodes with its own position. Thread-safe.</summary>
 internal sealed class RemoteFeed<TState>(RequestSender sender, IStateMachine<TState> stateMachine)
 {
     private readonly RecentValues<FeedItem<TState>> decoded = new(Limits.Default.FeedLimit);
@@ -207,9 +207,9 @@ internal sealed class RemoteFeed<TState>(RequestSender sender, IStateMachine<TSt
             Loop.Schedule(receiver.OnMessageRead);
             sender.CheckIdentity(arrived.Message.Position.ClusterIdentity);
 
-            // A mark that has waited for a slow subscriber no longer proves anything.
-            var isStaleMark = arrived.Message.CaughtUp is not null && Loop.Time - arrived.ArrivedAt >= FeedConfirmations.Interval;
-            return isStaleMark ? [] : feed.Decode(arrived.Message, arrived.JoinParts());
+            // A CaughtUp item that has waited for a slow subscriber no longer proves anything.
+            var isStale = arrived.Message.CaughtUp is not null && Loop.Time - arrived.ArrivedAt >= FeedConfirmations.Interval;
+            return isStale ? [] : feed.Decode(arrived.Message, arrived.JoinParts());
         }
     }
 }

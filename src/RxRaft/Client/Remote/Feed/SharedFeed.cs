@@ -13,8 +13,8 @@ namespace RxRaft;
 /// <summary>Serves any number of readers, such as the pages of a web server, from one state and one subscription. Thread-safe.</summary>
 /// <remarks>
 /// A client cannot apply commands. So a new reader gets the state that was downloaded last, and then all later commands. It has a
-/// subscription of its own in two cases: until its first mark, which must be created after the reader has arrived, and while it is behind
-/// the window. A slow reader therefore has no queue, and delays no other.
+/// subscription of its own in two cases: until its first CaughtUp, which must be created after the reader has arrived, and while it is
+/// behind the window. A slow reader therefore has no queue, and delays no other.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Its subscription and its timer end with the client")]
 internal sealed class SharedFeed<TState>(RemoteFeed<TState> feed, RequestSender sender)
@@ -41,7 +41,7 @@ internal sealed class SharedFeed<TState>(RemoteFeed<TState> feed, RequestSender 
 
     private MonotonicTime Now => sender.Pool.Loop.Time;
 
-    /// <summary>Returns the feed, as <see cref="RemoteFeed{TState}.ReadAsync"/> does.</summary>
+    /// <summary>Returns the change feed, as <see cref="RemoteFeed{TState}.ReadAsync"/> does.</summary>
     /// <param name="after">Null to begin with a reset.</param>
     /// <param name="skips">Whether to begin with a reset that is later than the position.</param>
     /// <param name="cancellationToken">Ends the enumeration with an exception.</param>
@@ -49,7 +49,7 @@ internal sealed class SharedFeed<TState>(RemoteFeed<TState> feed, RequestSender 
         FeedPosition? after, bool skips, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var membership = AddReader();
-        var (needsReset, hasMark) = (skips || after is null, false);
+        var (needsReset, isCaughtUp) = (skips || after is null, false);
         while (!sender.Closed.IsCancellationRequested)
         {
             if (needsReset)
@@ -60,7 +60,7 @@ internal sealed class SharedFeed<TState>(RemoteFeed<TState> feed, RequestSender 
                 yield return reset;
             }
 
-            await foreach (var item in ReadSharedAsync(after!.Value, hasMark, cancellationToken).ContinueInline())
+            await foreach (var item in ReadSharedAsync(after!.Value, isCaughtUp, cancellationToken).ContinueInline())
             {
                 after = item.Position;
                 yield return item;
@@ -70,18 +70,18 @@ internal sealed class SharedFeed<TState>(RemoteFeed<TState> feed, RequestSender 
             await foreach (var item in ReadAloneAsync(after.Value, cancellationToken).ContinueInline())
             {
                 after = item.Position;
-                hasMark |= item is FeedItem<TState>.CaughtUp;
+                isCaughtUp |= item is FeedItem<TState>.CaughtUp;
                 yield return item;
 
-                needsReset = !(hasMark && TryShare(item.Position));
+                needsReset = !(isCaughtUp && TryShare(item.Position));
                 if (!needsReset) break;
             }
         }
     }
 
-    /// <summary>Ends when the window cannot serve the reader. A reader without a mark also ends when it has read all items.</summary>
+    /// <summary>Ends when the window cannot serve the reader. Before its first CaughtUp, it also ends after the last item.</summary>
     private async IAsyncEnumerable<FeedItem<TState>> ReadSharedAsync(
-        FeedPosition after, bool hasMark, [EnumeratorCancellation] CancellationToken cancellationToken)
+        FeedPosition after, bool isCaughtUp, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         SharedWindow<TState>? source;
         SharedWindow<TState>.Reader? reader = null;
@@ -97,11 +97,11 @@ internal sealed class SharedFeed<TState>(RemoteFeed<TState> feed, RequestSender 
                 reader ??= source.CreateReader(after);
                 if (reader?.IsBehind ?? !source.IsBefore(after)) yield break;
 
-                item = (hasMark ? reader?.ReadMark(Now) : null) ?? reader?.ReadChange();
+                item = (isCaughtUp ? reader?.ReadCaughtUp(Now) : null) ?? reader?.ReadChange();
             }
 
             if (item is not null) yield return item;
-            else if (hasMark) await WaitAsync(version, cancellationToken).ContinueInline();
+            else if (isCaughtUp) await WaitAsync(version, cancellationToken).ContinueInline();
             else yield break;
         }
     }

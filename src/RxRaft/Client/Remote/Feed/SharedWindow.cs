@@ -18,9 +18,9 @@ internal sealed class SharedWindow<TState>(FeedPosition start, long maxBytes)
     private long afterReset;                        // indexes grow only from this item on, because a reset can set them back
     private FeedPosition floor = start;
     private long totalBytes;
-    private (long Number, long Next, FeedPosition Position, MonotonicTime ArrivedAt) mark;
+    private (long Number, long Next, FeedPosition Position, MonotonicTime ArrivedAt) caughtUp;
 
-    /// <summary>The position of the latest item or mark.</summary>
+    /// <summary>The position of the latest item, which may be a CaughtUp.</summary>
     public FeedPosition Head { get; private set; } = start;
 
     /// <summary>The number of the next item that arrives.</summary>
@@ -32,7 +32,7 @@ internal sealed class SharedWindow<TState>(FeedPosition start, long maxBytes)
         Head = item.Position;
         if (item is FeedItem<TState>.CaughtUp)
         {
-            mark = (mark.Number + 1, End, item.Position, now);
+            caughtUp = (caughtUp.Number + 1, End, item.Position, now);
             return;
         }
 
@@ -42,7 +42,7 @@ internal sealed class SharedWindow<TState>(FeedPosition start, long maxBytes)
         if (isReset)
         {
             while (first < afterReset) RemoveFirst();       // so that at most one state is kept
-            (afterReset, floor, mark.Next) = (End, item.Position, long.MaxValue);
+            (afterReset, floor, caughtUp.Next) = (End, item.Position, long.MaxValue);
         }
 
         while (first < End - 1 && totalBytes - this[first].BytesBefore > maxBytes) RemoveFirst();
@@ -56,8 +56,8 @@ internal sealed class SharedWindow<TState>(FeedPosition start, long maxBytes)
         : next == End ? 0
         : totalBytes - this[next].BytesBefore;
 
-    /// <summary>Returns a reader that continues after a position, with the marks from now on; null if that is not possible.</summary>
-    public Reader? CreateReader(FeedPosition position) => Find(position) is { } next ? new(this, position, next, mark.Number) : null;
+    /// <summary>Returns a reader that continues after a position, with all later CaughtUp items; null if that is impossible.</summary>
+    public Reader? CreateReader(FeedPosition position) => Find(position) is { } next ? new(this, position, next, caughtUp.Number) : null;
 
     private Entry this[long number] => entries[(int)(number - removedCount)]!;
 
@@ -94,7 +94,7 @@ internal sealed class SharedWindow<TState>(FeedPosition start, long maxBytes)
     }
 
     /// <summary>The place of one reader. It keeps no item alive.</summary>
-    public sealed class Reader(SharedWindow<TState> window, FeedPosition position, long next, long lastMark)
+    public sealed class Reader(SharedWindow<TState> window, FeedPosition position, long next, long lastCaughtUp)
     {
         /// <summary>Whether the window has dropped the next item.</summary>
         public bool IsBehind => next < window.first;
@@ -109,14 +109,15 @@ internal sealed class SharedWindow<TState>(FeedPosition start, long maxBytes)
             return item;
         }
 
-        /// <returns>Null unless a new mark follows the items that were read. An old mark is dropped: it may be out of date.</returns>
-        public FeedItem<TState>? ReadMark(MonotonicTime now)
+        /// <returns>Null unless a new CaughtUp follows the items that were read. An old one is dropped: it may be out of date.</returns>
+        public FeedItem<TState>? ReadCaughtUp(MonotonicTime now)
         {
-            var mark = window.mark;
-            if (mark.Number == lastMark || next < mark.Next || now - mark.ArrivedAt >= FeedConfirmations.Interval) return null;
+            var caughtUp = window.caughtUp;
+            if (caughtUp.Number == lastCaughtUp || next < caughtUp.Next || now - caughtUp.ArrivedAt >= FeedConfirmations.Interval)
+                return null;
 
-            lastMark = mark.Number;
-            if (mark.Position.Index > position.Index) position = mark.Position;
+            lastCaughtUp = caughtUp.Number;
+            if (caughtUp.Position.Index > position.Index) position = caughtUp.Position;
             return new FeedItem<TState>.CaughtUp { Position = position };
         }
     }

@@ -44,7 +44,7 @@ internal sealed class PeerTable(TransportContext context, Func<NodeId, bool> has
         }
     }
 
-    /// <summary>Closes the connections with a node, until it is configured again or becomes a member anew.</summary>
+    /// <summary>Closes the connections with a node, until it is configured again or becomes a member again.</summary>
     public void Block(NodeId node)
     {
         lock (gate)

@@ -10,7 +10,7 @@ public sealed record ClientPermissions
     /// <summary>Stands for the main state machine, which has no name elsewhere.</summary>
     internal const string Main = "main";
 
-    /// <summary>The state machines whose state, queries and feed the client may read.</summary>
+    /// <summary>The state machines whose state, queries and change feed the client may read.</summary>
     public IReadOnlyList<string> Read { get; init => field = value.ToValueList(); } = ValueList<string>.Empty;
 
     /// <summary>The state machines that the client may read and change. A holder of locks or a worker needs this.</summary>

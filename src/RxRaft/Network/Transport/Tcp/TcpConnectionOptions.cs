@@ -1,8 +1,8 @@
 namespace RxRaft.Transport;
 
 /// <summary>
-/// The limits and timeouts of the connections between nodes: the part of the <see cref="TcpTransportOptions"/> that has defaults for
-/// every cluster. A host binds it from its configuration.
+/// The limits and timeouts of the connections between nodes: the <see cref="TcpTransportOptions"/> whose defaults suit every cluster. A
+/// host binds them from its configuration.
 /// </summary>
 public record TcpConnectionOptions
 {
@@ -40,8 +40,8 @@ public record TcpConnectionOptions
     public int MaxClients { get; init; } = 1_000;
 
     /// <summary>
-    /// Maximum duration of the handshake, including TLS and, for outbound connections, the attempt to connect. Each IP address of a
-    /// name has this time, and so has each lookup. Above 0, at most one hour; default: 2 s.
+    /// Maximum duration of the handshake, including TLS and, for outbound connections, the attempt to connect. The limit applies separately
+    /// to each DNS lookup and to each IP address of a name. Above 0, at most one hour; default: 2 s.
     /// </summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(2);
 

@@ -12,7 +12,7 @@ namespace RxRaft.Transport;
 /// <summary>A transport over TCP, with one connection to each peer and one from each peer.</summary>
 /// <remarks>
 /// raft.proto specifies the wire format. While there is no connection to a peer, only the latest message to it is kept, and
-/// the others are dropped: Raft repeats those that still matter.
+/// the others are dropped: Raft repeats the messages that still matter.
 /// </remarks>
 public sealed class TcpTransport : ITransport, IAsyncDisposable
 {
@@ -116,7 +116,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public IReadOnlyDictionary<NodeId, SendQueueSize> SendQueueSizes =>
         NodeMap.From(peers.All.Select(peer => (peer.Id, peer.Queue.Size))).ToValueDictionary();
 
-    /// <summary>The addresses in use, as host:port, including that of this node if it is known. For any thread.</summary>
+    /// <summary>The addresses in use, as host:port, including this node's address if it is known. Thread-safe.</summary>
     public IReadOnlyDictionary<NodeId, string> PeerAddresses => peers.Book.OwnAddresses.HeadOrNone().Fold(
         NodeMap.From(peers.All.Select(peer => (peer.Id, PeerAddress.Format(peer.Address)))), (all, own) => all.Add(NodeId, own))
         .ToValueDictionary();

@@ -34,7 +34,7 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
 
     /// <summary>
     /// Nodes and their addresses. Default: empty. The transport learns further addresses from the cluster's log, and from nodes that
-    /// connect. For a member that has never moved, it uses only the address given here, which may be that of a relay.
+    /// connect. For a member that has never moved, it uses only the address given here, which may belong to a relay.
     /// </summary>
     /// <remarks>
     /// An address is an <see cref="IPEndPoint"/> or a <see cref="DnsEndPoint"/>, with a port above 0. DNS names are resolved

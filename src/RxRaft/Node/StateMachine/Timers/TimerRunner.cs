@@ -5,7 +5,7 @@ using System.Reactive.Linq;
 namespace RxRaft;
 
 /// <summary>Fires the timers of a state machine while its node is the leader. Runs between the state machine's work items.</summary>
-/// <remarks>It stores no timer. Each check asks the latest state, so there is nothing to lose in a fail-over or a restart.</remarks>
+/// <remarks>It stores no timer. Each check asks the latest state, so there is nothing to lose in a failover or a restart.</remarks>
 /// <param name="dueTimers">Asks the state machine.</param>
 /// <param name="view">The node.</param>
 /// <param name="clock">Ends the waits. It does not need the thread pool.</param>

@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>The latest value of a query, a view or the state: the current one, and then its changes. Cold and thread-safe.</summary>
+/// <summary>A live query: the current value of a query, a view or the state, and then its changes. Cold and thread-safe.</summary>
 /// <typeparam name="T">The value.</typeparam>
 public interface IRaftObservable<T> : IObservable<T>
 {

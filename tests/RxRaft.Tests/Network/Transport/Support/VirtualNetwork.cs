@@ -67,7 +67,7 @@ internal sealed class VirtualNetwork
     }
 
     /// <summary>Loses all packets from S1 to a host.</summary>
-    public void Cut(IPAddress host) => Sockets.GetPath(GetAddress(S1).Address, host).IsCut = true;
+    public void Cut(IPAddress host) => Sockets.GetPath(GetAddress(S1).Address, host).IsBlocked = true;
 
     public void Run(double milliseconds) => time.AdvanceBy((long)(milliseconds * TimeSpan.TicksPerMillisecond));
 

@@ -35,8 +35,8 @@ internal sealed class Faults
     private static Action CutOneWay(Server server, Host other, int length)
     {
         var path = server.World.Pick(server.PathTo(other), other.PathTo(server));
-        path.IsCut = true;
-        return () => path.IsCut = false;
+        path.IsBlocked = true;
+        return () => path.IsBlocked = false;
     }
 
     private static Action SlowDown(Server server, Host other, int length)

@@ -40,7 +40,7 @@ internal class Host
 
     public NetworkPath PathTo(Host other) => World.Sockets.GetPath(Process.Host, other.Process.Host);
 
-    public void SetCut(Host other, bool isCut) => PathTo(other).IsCut = other.PathTo(this).IsCut = isCut;
+    public void SetCut(Host other, bool isCut) => PathTo(other).IsBlocked = other.PathTo(this).IsBlocked = isCut;
 
     public void Pause(double duration) => Clock.Pause(TimeSpan.FromMilliseconds(duration));
 

@@ -4,15 +4,18 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Carries out one run that a <see cref="Supervisor"/> has started. All work under a lease is called here. Thread-safe.</summary>
+/// <summary>
+/// Carries out one execution that a <see cref="Supervisor"/> has started. All work under a lease is called here. Thread-safe.
+/// </summary>
 /// <param name="supervisor">The state that has started it.</param>
 /// <param name="work">The code of the application. Gets the token that stops it.</param>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The work may use its token for ever")]
-internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, CancellationToken, Task> work, RunLease lease, RunLog log)
+internal sealed class WorkExecution(
+    Supervisor supervisor, Func<WorkContext, CancellationToken, Task> work, ExecutionLease lease, ExecutionLog log)
 {
     private readonly CancellationTokenSource stop = new();
 
-    /// <summary>Replays, because a run can be cancelled before its runner has subscribed.</summary>
+    /// <summary>Replays, because an execution can be cancelled before its runner has subscribed.</summary>
     private readonly ReplaySubject<SupervisorInput> inputs = new();
 
     private volatile string? stopReason;
@@ -21,12 +24,12 @@ internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, Cancellat
 
     private bool IsStopping => !lease.IsHeld() || stopReason is not null;
 
-    /// <summary>Returns what the supervisor must learn of the run. Subscribe once: that starts the run.</summary>
-    /// <returns>Completes when the run has ended, and nothing is left to cancel.</returns>
+    /// <summary>Returns what the supervisor must learn of the execution. Subscribe once: that starts the execution.</summary>
+    /// <returns>Completes when the execution has ended, and nothing is left to cancel.</returns>
     /// <param name="start">Chooses the thread for the work.</param>
     public IObservable<SupervisorInput> Start(Action<Action> start) => new Starter(this, start);
 
-    /// <summary>Cancels the token. A run that has not begun ends at once, because no thread may become free for it.</summary>
+    /// <summary>Cancels the token. An execution that has not begun ends at once, because no thread may become free for it.</summary>
     /// <param name="reason">For the log.</param>
     /// <param name="cancel">Chooses the thread for the callbacks of the token.</param>
     public void Cancel(string reason, Action<CancellationTokenSource> cancel)
@@ -95,7 +98,7 @@ internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, Cancellat
         }
     }
 
-    private sealed class Starter(WorkRun run, Action<Action> start) : IObservable<SupervisorInput>
+    private sealed class Starter(WorkExecution run, Action<Action> start) : IObservable<SupervisorInput>
     {
         public IDisposable Subscribe(IObserver<SupervisorInput> observer)
         {
@@ -108,6 +111,6 @@ internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, Cancellat
 
 /// <summary>Writes the log of one piece of work. The functions must not throw.</summary>
 /// <param name="Started">Gets the fencing token, and the number of failures since the latest progress.</param>
-/// <param name="Ended">Gets the reason, in English. Not called for a run that fails by itself.</param>
+/// <param name="Ended">Gets the reason, in English. Not called for an execution that fails by itself.</param>
 /// <param name="Failed">Gets the exception, and whether the work was already being stopped.</param>
-internal sealed record RunLog(Action<long, int> Started, Action<string> Ended, Action<Exception, bool> Failed);
+internal sealed record ExecutionLog(Action<long, int> Started, Action<string> Ended, Action<Exception, bool> Failed);

@@ -6,8 +6,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>Does for one instance of a hosted service what the host would do: it starts, watches and stops it.</summary>
 /// <param name="stopTimeout">After this time, the token of <see cref="IHostedService.StopAsync"/> is cancelled.</param>
-internal sealed class HostedServiceRun(
-    IHostedService service, WorkContext context, RunLease lease, TimeSpan stopTimeout, TimeProvider time)
+internal sealed class HostedServiceExecution(
+    IHostedService service, WorkContext context, ExecutionLease lease, TimeSpan stopTimeout, TimeProvider time)
 {
     private volatile bool hasStarted;
 
