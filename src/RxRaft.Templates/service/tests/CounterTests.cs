@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using RxRaft;
 using RxRaft.Testing;
 using Xunit;
-using Xunit.Abstractions;
 
 namespace Service._1.Tests;
 
@@ -44,8 +43,10 @@ public sealed class CounterTests(ITestOutputHelper output)
     [Fact]
     public void Releases_stay_compatible()
     {
+        // Later releases are checked only against these commands, so include large, unusual and refused ones.
         var workload = new Workload<CounterState>(new CounterStateMachine(), (random, _, _) => new Increment($"page{random.NextInt(3)}"));
-        Assert.Empty(UpgradeTest.Run(workload).UntestedCommands);
+        var untested = UpgradeTest.Run(workload).UntestedCommands;
+        Assert.True(untested.Count == 0, $"Let the workload generate {string.Join(" and ", untested)}, and record the level again");
     }
 
     private static Task<long> IncrementAsync(IServiceProvider services) =>
