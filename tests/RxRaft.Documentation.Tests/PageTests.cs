@@ -6,7 +6,7 @@ namespace RxRaft.Documentation;
 public sealed class PageTests
 {
     /// <summary>All pages but the steps of the tutorial, which <c>.ci/tutorial</c> compiles and runs.</summary>
-    private static readonly Page[] PagesWithTests = [.. Page.All.Where(page => !Regex.IsMatch(page.Path, @"^src/docs/start/\d"))];
+    private static readonly Page[] PagesWithTests = [.. Page.All.Where(page => page.Path != "src/docs/start/README.md")];
 
     private static readonly Page[] Manual = [.. Page.All.Where(page => page.Path.StartsWith("src/docs/", StringComparison.Ordinal))];
 

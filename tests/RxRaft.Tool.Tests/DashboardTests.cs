@@ -32,7 +32,7 @@ public sealed class DashboardTests : IDisposable
         [
             "data-state=\"degraded\"", " leads in term ", "Election won by S", $"<b>{other}</b> does not answer {follower}",
             $"<tr data-node=\"{other}\" data-role=\"unreachable\"", "Proposals: p99 is", "Linearizable reads: p99 is",
-            "Disk writes: p99 is", $"The cluster can take no more failures, although its size allows 1: {other} does not answer",
+            "Disk writes: p99 is", $"The cluster can tolerate no more failures, although its size allows 1: {other} does not answer",
         ];
         var page = "";
         await WaitUntil(async () =>

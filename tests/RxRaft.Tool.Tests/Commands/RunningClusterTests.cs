@@ -30,7 +30,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
         var run = await replicas.RunAt(asked, "status");
         Assert.Equal(ExitCode.Degraded, run.Code);
         Assert.Matches($"{dead} +{replicas.GetAddress(dead)} +unreachable", run.Output);
-        Assert.Contains($"The cluster can take no more failures, although its size allows 1: {dead} does not answer", run.Output);
+        Assert.Contains($"The cluster can tolerate no more failures, although its size allows 1: {dead} does not answer", run.Output);
         (await replicas.RunAt(asked, "can-stop", $"{asked.Value}")).Fails(ExitCode.Refused, $"{dead} does not answer");
         (await replicas.RunAt(asked, "can-stop", $"{dead.Value}")).Succeeds($"{dead} may stop now");
         await replicas.Start(dead);

@@ -13,7 +13,7 @@ internal sealed record FailureTolerance(
     /// <summary>The number if all voters are available.</summary>
     public int Max => GetSpareCount(_ => true);
 
-    /// <summary>Whether the cluster can take fewer failures than its size allows.</summary>
+    /// <summary>Whether the cluster can tolerate fewer failures than its size allows.</summary>
     public bool IsReduced => Current < Max;
 
     /// <summary>The members that are known to have run a moment ago. The advice must not be to remove them.</summary>
@@ -50,10 +50,10 @@ internal sealed record FailureTolerance(
             ? WithProblem(node, VoterProblem.Partitioned) with { MissingLinks = MissingLinks.AddOrUpdate(node, missing) }
             : this;
 
-    /// <summary>Says how many failures the cluster can take. If that is reduced, also why, and what to do.</summary>
+    /// <summary>Says how many failures the cluster can tolerate. If that is reduced, also why, and what to do.</summary>
     public string Describe()
     {
-        var summary = "The cluster can take "
+        var summary = "The cluster can tolerate "
             + (Current == 0 ? "no more failures" : Current == 1 ? "1 more failure" : TextFormat.Invariant($"{Current} more failures"));
         if (!IsReduced) return summary;
 

@@ -56,7 +56,7 @@ public sealed class Incident
     /// <summary>The limit of its <see cref="Duration"/>. By default longer than any run, because an incident may be prolonged.</summary>
     internal TimeSpan MaxDuration { get; init; } = TimeSpan.FromDays(30);
 
-    /// <summary>Whether the cluster can take one failure less than it promises, so that an operator must learn of it.</summary>
+    /// <summary>Whether the cluster can tolerate one failure less than it promises, so that an operator must learn of it.</summary>
     internal bool MustBeReported { get; set; }
 
     /// <summary>For how long the machine may still be unhealthy after the end, as with a slow write that has already started.</summary>

@@ -23,8 +23,8 @@ public sealed record UpgradeTestResult<TState>
     public required int CheckedCommandCount { get; init; }
 
     /// <summary>
-    /// The sorted class names of the commands that never succeed in the recording of the highest level, or in the checked part of the
-    /// backup. The test cannot find a change of their rules. Commands that do not exist at that level are left out.
+    /// The sorted class names of the commands that are missing or always throw in the recording of the highest level, or in the checked
+    /// part of the backup. The test cannot find a change of their rules. Commands that do not exist at that level are left out.
     /// </summary>
     public required IReadOnlyList<string> UntestedCommands { get; init; }
 

@@ -49,9 +49,9 @@ public sealed class FailureToleranceTests
     }
 
     [Theory]
-    [InlineData("", VoterProblem.Silent, "can take 2 more failures")]
-    [InlineData("5", VoterProblem.Behind, "can take 1 more failure, although its size allows 2: S5 is behind")]
-    [InlineData("45", VoterProblem.Behind, "can take no more failures, although its size allows 2: S4 is behind, S5 is behind")]
+    [InlineData("", VoterProblem.Silent, "can tolerate 2 more failures")]
+    [InlineData("5", VoterProblem.Behind, "can tolerate 1 more failure, although its size allows 2: S5 is behind")]
+    [InlineData("45", VoterProblem.Behind, "can tolerate no more failures, although its size allows 2: S4 is behind, S5 is behind")]
     [InlineData("5", VoterProblem.Silent, "run 'rxraft remove': taking it out of Peers does not remove it")]
     [InlineData("5", VoterProblem.Rejected, "Run 'rxraft replace' for a voter with another disk")]
     public void Description_has_the_number_the_causes_and_the_remedy(string unavailable, VoterProblem problem, string ending) =>

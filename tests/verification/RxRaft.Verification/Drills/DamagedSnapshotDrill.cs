@@ -65,6 +65,6 @@ internal sealed class DamagedSnapshotDrill(DrillSite site)
         await ExpectLogAsync("Alarm SnapshotDamaged:", node);
         await ExpectLogAsync("Alarm SnapshotDamaged ended", node);
         await WaitUntilAsync($"{file} is deleted", () => Task.FromResult(!File.Exists(file)));
-        await WaitForStatusAsync(Done, "can take 1 more failure");
+        await WaitForStatusAsync(Done, "can tolerate 1 more failure");
     }
 }

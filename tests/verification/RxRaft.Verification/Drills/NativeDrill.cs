@@ -66,7 +66,7 @@ internal sealed class NativeDrill(DrillSite site, string program) : Drill(
         await TransferAsync(Native);
         await ExpectLogAsync("Leading with the token", Native);
         await ExpectLogAsync("Reported ", Native);
-        await WaitForStatusAsync(Done, "can take 1 more failure", [Native]);
+        await WaitForStatusAsync(Done, "can tolerate 1 more failure", [Native]);
         await RunToolAsync("tables", Done, "indexers", [Native]);
         await WaitUntilAsync("it runs a job", () => Task.FromResult(Native.Log.Contains("Closing the books")));
         await RunToolAsync("state", Done, "Mixture", [Native]);
@@ -153,7 +153,7 @@ internal sealed class NativeDrill(DrillSite site, string program) : Drill(
         foreach (var node in Nodes) EmptyDirectory(node);
         await RunToolAsync($"restore ledger.backup --data data/{Native} --node 1", Done, "is now the only member");
         await StartAsync(Nodes);
-        await WaitForStatusAsync(Done, "can take 1 more failure");
+        await WaitForStatusAsync(Done, "can tolerate 1 more failure");
         Clients.Start();
         await CompareDigestsAsync();
     }

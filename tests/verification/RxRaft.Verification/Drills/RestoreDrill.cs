@@ -39,7 +39,7 @@ internal sealed class RestoreDrill(DrillSite site) : Drill(site, size: 3, AlarmK
         }
 
         await StartAsync(Nodes.Skip(1));
-        await WaitForStatusAsync(Done, "can take 1 more failure");
+        await WaitForStatusAsync(Done, "can tolerate 1 more failure");
         Clients.Start();
         await WaitForBookingsAsync();
     }
@@ -60,7 +60,7 @@ internal sealed class RestoreDrill(DrillSite site) : Drill(site, size: 3, AlarmK
         EmptyDirectory(node);
         await StartAsync(node);
         await RunToolAsync("replace 3", Done, "S3 is replaced, and is a voter again", others);
-        await WaitForStatusAsync(Done, "can take 1 more failure");
+        await WaitForStatusAsync(Done, "can tolerate 1 more failure");
     }
 
     private Task RestoreAsync(ServiceNode node, string options = "")

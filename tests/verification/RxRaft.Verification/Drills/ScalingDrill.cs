@@ -17,7 +17,7 @@ internal sealed class ScalingDrill(DrillSite site) : Drill(site, size: 5, AlarmK
 
         BeginStep("Stop S4 and S5 without removing them, as fewer replicas do");
         foreach (var node in Extra) await StopAsync(node);
-        await WaitForStatusAsync(NeedsAttention, "can take no more failures, although its size allows 2");
+        await WaitForStatusAsync(NeedsAttention, "can tolerate no more failures, although its size allows 2");
         foreach (var node in Kept) await WaitForAnswerAsync(node, "/ready", 200, "Degraded");
         await RunToolAsync("can-stop 1", Refused, "S1 must not stop now");
 
@@ -25,7 +25,7 @@ internal sealed class ScalingDrill(DrillSite site) : Drill(site, size: 5, AlarmK
         await RemoveExtraNodesAsync();
         foreach (var node in Extra) EmptyDirectory(node);
         foreach (var node in Kept) await RestartAsync(node, peers: Kept);
-        await WaitForStatusAsync(Done, "can take 1 more failure");
+        await WaitForStatusAsync(Done, "can tolerate 1 more failure");
         await WaitForBookingsAsync();
 
         BeginStep("Go back to five");
@@ -37,7 +37,7 @@ internal sealed class ScalingDrill(DrillSite site) : Drill(site, size: 5, AlarmK
         }
 
         foreach (var node in Extra) await RunToolAsync($"add {node.Id} {node.RaftEndPoint}", Done, $"{node} is a voter");
-        await WaitForStatusAsync(Done, "can take 2 more failures");
+        await WaitForStatusAsync(Done, "can tolerate 2 more failures");
         await AuditAsync();
 
         BeginStep("Go to three in the right order, while S5 leads");
@@ -45,7 +45,7 @@ internal sealed class ScalingDrill(DrillSite site) : Drill(site, size: 5, AlarmK
         await TransferAsync(Nodes[4]);
         await RemoveExtraNodesAsync();
         foreach (var node in Extra) await StopAsync(node);
-        await WaitForStatusAsync(Done, "can take 1 more failure");
+        await WaitForStatusAsync(Done, "can tolerate 1 more failure");
         await AuditAsync();
     }
 

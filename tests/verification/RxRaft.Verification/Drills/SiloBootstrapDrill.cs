@@ -24,6 +24,6 @@ internal sealed class SiloBootstrapDrill(DrillSite site) : Drill(site, size: 3)
         Nodes[2].StartSilo("orleans", Nodes);
         await WaitForSilosAsync("orleans", Nodes);
         await CallGrainsAsync(Nodes[2], "first", "early@orleans");
-        await WaitForStatusAsync(Done, "can take 1 more failure");
+        await WaitForStatusAsync(Done, "can tolerate 1 more failure");
     }
 }

@@ -38,7 +38,7 @@ internal sealed class WrongCertificateDrill(DrillSite site) : Drill(site, size: 
         BeginStep("Correct the files");
         await RenewAsync(node);
         await ExpectLogAsync("This node now uses the certificate", node);
-        await WaitForStatusAsync(Done, "can take 1 more failure");
+        await WaitForStatusAsync(Done, "can tolerate 1 more failure");
 
         BeginStep($"Start {node} with the wrong certificate, and then with a right one");
         await StopAsync(node);
@@ -48,7 +48,7 @@ internal sealed class WrongCertificateDrill(DrillSite site) : Drill(site, size: 
         await ExpectLogAsync("clientAuth", node);
         await RenewAsync(node);
         await StartAsync(node);
-        await WaitForStatusAsync(Done, "can take 1 more failure");
+        await WaitForStatusAsync(Done, "can tolerate 1 more failure");
         await AuditAsync();
     }
 
