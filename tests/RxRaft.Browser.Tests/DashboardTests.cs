@@ -53,7 +53,7 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
         await AssertAccessibleAsync("jobs");
     }
 
-    public override async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         try
         {

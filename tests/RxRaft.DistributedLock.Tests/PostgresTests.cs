@@ -16,12 +16,12 @@ public sealed class PostgresTests : IAsyncLifetime
 
     private string Connection => $"Host=127.0.0.1;Port={server.Port};Username=test;Database=billing";
 
-    public Task InitializeAsync() => server.StartAsync();
+    public async ValueTask InitializeAsync() => await server.StartAsync();
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         processes.Dispose();
-        return server.StopAsync();
+        return new(server.StopAsync());
     }
 
     [Fact]

@@ -12,14 +12,14 @@ public sealed class ReplacedGroupTests : IAsyncLifetime
 
     private readonly LockHosts hosts = new(voters: 1);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await hosts.Start(S1);
         await GetTokenInNewProcess();
         await Restart(() => hosts.CopyDirectory(S1, "copy"));
     }
 
-    public async Task DisposeAsync() => await hosts.DisposeAsync();
+    public async ValueTask DisposeAsync() => await hosts.DisposeAsync();
 
     [Fact]
     public async Task Holder_loses_its_lock_in_a_loss_of_data_and_the_waiter_gets_a_higher_token()

@@ -5,6 +5,10 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RxRaft;
+using Xunit.Runner.InProc.SystemConsole;
+
+// An assembly has only one entry point, and both xunit and WebApplicationFactory start it.
+if (!args.Any(argument => argument.StartsWith("--applicationName=", StringComparison.Ordinal))) return await ConsoleRunner.Run(args);
 
 // The application of WebApplicationFactoryExamples. Each of these settings alone would spoil a test.
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
@@ -22,3 +26,4 @@ var app = builder.Build();
 app.MapRaft();
 app.MapPost("/transfers", (Transfer transfer, IRaftClient<Accounts> ledger) => ledger.ProposeAsync(transfer));
 app.Run();
+return 0;

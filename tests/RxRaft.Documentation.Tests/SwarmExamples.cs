@@ -5,7 +5,6 @@ using Microsoft.Extensions.Hosting;
 using RxRaft.Coordination;
 using RxRaft.Documentation;
 using RxRaft.Testing;
-using Xunit.Abstractions;
 
 namespace Examples;
 

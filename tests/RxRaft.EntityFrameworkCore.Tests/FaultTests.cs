@@ -1,6 +1,5 @@
 using System.Data;
 using Npgsql;
-using Xunit.Abstractions;
 
 namespace RxRaft.EntityFrameworkCore;
 
@@ -39,9 +38,9 @@ public sealed class FaultTests(PostgresFixture postgres, ITestOutputHelper outpu
         where retries != Retries.Wrapped || fault == Fault.Cut      // only there can a retry succeed
         select new object[] { route, retries, write, fault };
 
-    public Task InitializeAsync() => successor.Database.EnsureCreatedAsync();
+    public async ValueTask InitializeAsync() => await successor.Database.EnsureCreatedAsync();
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await successor.DisposeAsync();
         NpgsqlConnection.ClearAllPools();
@@ -60,7 +59,7 @@ public sealed class FaultTests(PostgresFixture postgres, ITestOutputHelper outpu
             await fence.ClaimAsync(db);
 
             var breakpoint = proxy.StopAfter(messages: results.Count);
-            var writing = Record.ExceptionAsync(() => WriteAsync(fence, db, write, retries, between: TryAuditAsync));
+            var writing = Record.ExceptionAsync(() => WriteAsync(fence, db, write, retries, between: TryAuditAsync)).AsTask();
             var isReached = await Task.WhenAny(breakpoint.Reached, writing) != writing;
             if (isReached && fault != Fault.PauseAndTakeover) breakpoint.Cut();
             int? seen = isReached && fault != Fault.Cut ? await TakeOverAsync(fence) : null;

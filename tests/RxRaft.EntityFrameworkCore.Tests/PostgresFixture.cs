@@ -18,12 +18,12 @@ public sealed class PostgresFixture : IAsyncLifetime, ICollectionFixture<Postgre
         $"Host=127.0.0.1;Port={port};Username=test;Database={database};Timeout=120;Command Timeout=120;No Reset On Close=true;" +
         "SSL Mode=Disable;GSS Encryption Mode=Disable";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         // A commit waits for the missing standby only in a database that turns synchronous_commit on.
         await server.StartAsync("-c synchronous_standby_names=missing -c synchronous_commit=local");
         PgBouncerPort = await server.StartPgBouncerAsync();
     }
 
-    public Task DisposeAsync() => server.StopAsync();
+    public async ValueTask DisposeAsync() => await server.StopAsync();
 }

@@ -23,7 +23,7 @@ public sealed class ReplicationTests : IAsyncLifetime
 
     public static TheoryData<Setup> Setups => new(Enum.GetValues<Setup>());
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await admin.Database.EnsureCreatedAsync();
         await Holder.ClaimAsync(admin);
@@ -31,7 +31,7 @@ public sealed class ReplicationTests : IAsyncLifetime
         await admin.Database.ExecuteSqlRawAsync(statement);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await admin.DisposeAsync();
         NpgsqlConnection.ClearAllPools();

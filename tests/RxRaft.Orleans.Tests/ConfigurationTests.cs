@@ -10,9 +10,9 @@ public sealed class ConfigurationTests : IAsyncLifetime
 {
     private readonly LocalCluster cluster = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync() => await cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await cluster.DisposeAsync();
 
     [Theory]
     [InlineData("RequestTimeout has no limit", "RequestTimeout=-00:00:00.001")]

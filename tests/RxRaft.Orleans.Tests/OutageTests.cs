@@ -13,9 +13,9 @@ public sealed class OutageTests : IAsyncLifetime
 
     private readonly LocalCluster cluster = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync() => await cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await cluster.DisposeAsync();
 
     [Fact]
     public async Task Silo_and_client_that_start_before_the_voter_wait_and_say_so()

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace RxRaft.Orleans;
 
 /// <summary>Silos are processes here. After each fault no grain is active twice, no increment is lost, and all reminders fire.</summary>
@@ -9,9 +7,9 @@ public sealed class SurvivalTests(ITestOutputHelper output) : IAsyncLifetime
     private SiloCluster cluster = null!;
     private CounterLoad? load;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (load is not null) await load.DisposeAsync();
         foreach (var name in cluster.Names)       // shown only if the test fails

@@ -24,10 +24,10 @@ public sealed class AccessTests : IAsyncLifetime
 
     private string[] WithReader => [.. Secured, "Clients:guest:Read:0=settings"];
 
-    public async Task InitializeAsync() => (await ToolRun.Run(
+    public async ValueTask InitializeAsync() => (await ToolRun.Run(
         "certs", "--cluster", "flags", "--node-ids", "2,1", "--shared", "--clients", "ada,shop,guest", "--out", GetPath(""))).Succeeds();
 
-    public async Task DisposeAsync() => await hosts.DisposeAsync();
+    public async ValueTask DisposeAsync() => await hosts.DisposeAsync();
 
     [Fact]
     public async Task Client_can_do_only_what_its_permissions_allow()

@@ -52,13 +52,13 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
             .RequireAuthorization();
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await app.StartAsync();
         http.BaseAddress = new(app.Urls.Single());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         http.Dispose();
         await app.DisposeAsync();

@@ -9,7 +9,6 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Xunit.Abstractions;
 using Accounts = System.Collections.Immutable.ImmutableDictionary<string, long>;
 
 namespace RxRaft.Tool;
@@ -47,14 +46,14 @@ public sealed class ClientFeedEndpointTests : IAsyncLifetime
             "/fragile", (accounts, _) => accounts["ada"], (item, _) => (long)item.Result! / ((Plain<long>)item.Command).Value);
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await node.StartAsync();
         await app.StartAsync();
         http.BaseAddress = new(app.Urls.Single());
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         http.Dispose();
         await app.DisposeAsync();

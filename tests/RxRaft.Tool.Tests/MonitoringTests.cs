@@ -80,7 +80,7 @@ public sealed class MonitoringTests(MonitoringTests.Scrape scrape) : IClassFixtu
         /// <summary>The labels of each metric, with what Prometheus adds: job, instance and the metric up.</summary>
         public ILookup<string, (string Name, string Value)> Labels { get; private set; } = null!;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             await using var replicas = new Replicas();
             var tls = replicas.GetPath("tls");
@@ -104,6 +104,6 @@ public sealed class MonitoringTests(MonitoringTests.Scrape scrape) : IClassFixtu
                 .ToLookup(pair => pair.First, pair => pair.label);
         }
 
-        public Task DisposeAsync() => Task.CompletedTask;
+        public ValueTask DisposeAsync() => default;
     }
 }

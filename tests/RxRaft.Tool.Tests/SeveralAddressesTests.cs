@@ -16,7 +16,7 @@ public sealed class SeveralAddressesTests(SingleReplica fixture) : IClassFixture
     private Seq<int> downloaded;
     private byte[] backup = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var real = (await fixture.Replicas.RunAt(S1, "status", "--json")).ReadJson<ClusterStatus>();
         backup = await fixture.Replicas.Http.GetByteArrayAsync($"{fixture.Replicas.GetUrl(S1)}/raft/backup?stale=true");
@@ -35,7 +35,7 @@ public sealed class SeveralAddressesTests(SingleReplica fixture) : IClassFixture
         await app.StartAsync();
     }
 
-    public async Task DisposeAsync() => await app.DisposeAsync();
+    public async ValueTask DisposeAsync() => await app.DisposeAsync();
 
     [Fact]
     public async Task Status_without_a_leader_shows_every_node_and_begins_with_the_latest_log()

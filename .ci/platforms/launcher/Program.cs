@@ -1,6 +1,5 @@
 // Stands in for `dotnet` on a platform of which only the runtime packs are at hand.
-//   dotnet X.dll [ARGUMENTS]          runs a program that was built for any platform
-//   dotnet X.Tests.dll [PATTERN]      runs its xunit tests: the slow ones only with RXRAFT_TESTS=all
+// `dotnet X.dll [ARGUMENTS]` runs a program, such as a test project, that was built for any platform.
 using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Runtime.Loader;
@@ -29,7 +28,6 @@ AssemblyLoadContext.Default.ResolvingUnmanagedDll += (_, name) =>
     resolver.ResolveUnmanagedDllToPath(name) is { } file ? NativeLibrary.Load(ForThisPlatform(file)) : 0;
 var assembly = AssemblyLoadContext.Default.LoadFromAssemblyPath(path);
 Assembly.SetEntryAssembly(assembly);
-if (path.EndsWith(".Tests.dll")) Environment.Exit(new TestRun(assembly).Run(args.ElementAtOrDefault(1) ?? ""));
 
 var main = assembly.EntryPoint!;
 return main.Invoke(null, BindingFlags.DoNotWrapExceptions, null, main.GetParameters() is [] ? [] : [args[1..]], null) as int?

@@ -23,7 +23,7 @@ public abstract class PageTest(PublishedSite site) : IAsyncLifetime
 
     protected ILocator ErrorNotice => Page.Locator(".notices .alert-danger");
 
-    public virtual async Task InitializeAsync()
+    public virtual async ValueTask InitializeAsync()
     {
         SetDefaultExpectTimeout(30_000);
         Page = await site.Browser.NewPageAsync(new() { ViewportSize = new() { Width = 1280, Height = 800 } });
@@ -31,8 +31,9 @@ public abstract class PageTest(PublishedSite site) : IAsyncLifetime
         Page.Console += (_, message) => { if (message.Type == "error") errors.Enqueue(message.Text); };
     }
 
-    public virtual async Task DisposeAsync()
+    public virtual async ValueTask DisposeAsync()
     {
+        GC.SuppressFinalize(this);
         await Page.CloseAsync();
         Assert.True(errors.IsEmpty, string.Join('\n', errors));
     }

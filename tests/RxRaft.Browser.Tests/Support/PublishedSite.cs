@@ -11,6 +11,7 @@ namespace RxRaft.Browser;
 public sealed class PublishedSite : IAsyncLifetime
 {
     private static readonly string[] BrowserNames = ["chromium", "google-chrome", "chromium-browser"];
+    private static readonly string Manual = Path.Combine(SourceTree.Root, "artifacts", "site");
 
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-browser-");
     private WebApplication? server;
@@ -20,9 +21,16 @@ public sealed class PublishedSite : IAsyncLifetime
 
     public string Url => server!.Urls.Single() + "/playground/";
 
+    /// <summary>Returns the address of the manual in <c>artifacts/site</c>, and builds the manual if it is missing.</summary>
+    public async Task<string> GetManualUrlAsync()
+    {
+        if (!Directory.Exists(Manual)) await Programs.Create(Path.Combine(SourceTree.Root, ".ci/site"), "--without-playground").RunAsync();
+        return server!.Urls.Single() + "/manual/";
+    }
+
     public string CreateFolder() => directory.CreateSubdirectory(Path.GetRandomFileName()).FullName;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         playwright = await Playwright.CreateAsync();
         Browser = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = FindChromium() });
@@ -33,10 +41,11 @@ public sealed class PublishedSite : IAsyncLifetime
         server = builder.Build();
         server.Urls.Add("http://127.0.0.1:0");
         server.MapGet("/playground/{**path}", (string? path, HttpResponse response) => Serve(root, path ?? "index.html", response));
+        server.MapGet("/manual/{**path}", (string? path, HttpResponse response) => Serve(Manual, path ?? "index.html", response));
         await server.StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (Browser is not null) await Browser.DisposeAsync();
         playwright?.Dispose();

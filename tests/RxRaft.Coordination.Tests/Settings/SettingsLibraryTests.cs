@@ -127,7 +127,7 @@ public sealed class SettingsLibraryTests : IDisposable
             });
         });
 
-    private Exception Call(SimulatedClient client) => cluster.Use(client, (ResiliencePipelineProvider<string> pipelines) =>
+    private Exception? Call(SimulatedClient client) => cluster.Use(client, (ResiliencePipelineProvider<string> pipelines) =>
         Record.Exception(() => pipelines.GetPipeline("store").Execute(Fail)));
 
     private static void Fail() => throw new TimeoutException();

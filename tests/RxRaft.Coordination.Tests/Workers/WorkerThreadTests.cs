@@ -15,9 +15,9 @@ public sealed class WorkerThreadTests : IAsyncLifetime
 {
     private readonly HostCluster hosts = new(count: 1, AddWorkers) { IsDurable = true };
 
-    public Task InitializeAsync() => hosts.StartAll();
+    public async ValueTask InitializeAsync() => await hosts.StartAll();
 
-    public async Task DisposeAsync() => await hosts.DisposeAsync();
+    public async ValueTask DisposeAsync() => await hosts.DisposeAsync();
 
     [Fact]
     public async Task Work_that_blocks_its_thread_delays_neither_other_partitions_nor_a_hand_over()

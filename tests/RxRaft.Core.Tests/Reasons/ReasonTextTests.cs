@@ -139,7 +139,7 @@ public class ReasonTextTests
     [Fact]
     public void Every_reason_has_a_text()
     {
-        var covered = Texts.Select(row => row[0].GetType()).ToArray();
+        var covered = Texts.Select(row => row.Data.Item1.GetType()).ToArray();
 
         Assert.Empty(Samples.GetCases<Reason>().Except(covered));
         Assert.Empty(Samples.GetCases<VoteRejectionCause>().Except(covered));

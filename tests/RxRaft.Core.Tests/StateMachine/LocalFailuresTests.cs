@@ -10,7 +10,7 @@ public class LocalFailuresTests
     [Fact]
     public void Missing_assembly_is_not_a_result_but_a_missing_file_of_the_application_is()
     {
-        Assert.True(LocalFailures.IsLocal(Record.Exception(() => System.Reflection.Assembly.Load("Not.Installed"))));
+        Assert.True(LocalFailures.IsLocal(Record.Exception(() => System.Reflection.Assembly.Load("Not.Installed"))!));
         Assert.False(LocalFailures.IsLocal(new System.IO.FileNotFoundException("no such file in the state")));
     }
 }

@@ -32,7 +32,7 @@ internal sealed class LockHosts : HostCluster
 
     /// <summary>Starts a <see cref="StarvedHolder"/> with the command line of a node or of a client.</summary>
     public TestProcess StartHolder(string[] arguments) =>
-        new(Programs.Dotnet([typeof(StarvedHolder).Assembly.Location, $"Lifetime={Lifetime}", .. arguments]));
+        new(Programs.Dotnet([typeof(StarvedHolder).Assembly.Location, StarvedHolder.Command, $"Lifetime={Lifetime}", .. arguments]));
 
     public RaftLockProvider Connect(TimeSpan expiry) => RaftLockProvider.Connect(
         new() { Cluster = "test", Addresses = [.. Ids.Select(GetAddress)], RequestTimeout = MaxWait }, new() { Lifetime = expiry });

@@ -3,6 +3,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Xunit.Runner.InProc.SystemConsole;
 
 namespace RxRaft.DistributedLock;
 
@@ -13,7 +14,17 @@ namespace RxRaft.DistributedLock;
 /// </remarks>
 internal static class StarvedHolder
 {
-    public static void Main(string[] arguments)
+    public const string Command = "hold";
+
+    public static int Main(string[] arguments)
+    {
+        if (arguments is not [Command, .. var options]) return ConsoleRunner.Run(arguments).GetAwaiter().GetResult();
+
+        Hold(options);
+        return 0;
+    }
+
+    private static void Hold(string[] arguments)
     {
         var host = LockHosts.BuildHost(arguments);
         host.Start();

@@ -19,9 +19,9 @@ public sealed class ClientVersionTests : IAsyncLifetime
 
     public ClientVersionTests() => cluster = new(1) { ConfigureNode = settings => settings with { HoldUpgrades = holdsUpgrades } };
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync() => await cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await cluster.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

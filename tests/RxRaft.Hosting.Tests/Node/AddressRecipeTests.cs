@@ -134,9 +134,9 @@ public sealed class AddressRecipeTests : IAsyncLifetime
         Assert.Equal(new RequestOutcome.Rejected(RejectionCause.InvalidRequest, expected), outcome);
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync() => await hosts.DisposeAsync();
+    public async ValueTask DisposeAsync() => await hosts.DisposeAsync();
 
     private static string CreateAddress() => $"{FreePorts.GetEndPoint()}";
 

@@ -21,9 +21,9 @@ public sealed class EarlyUseTests : IAsyncLifetime
 
     private IRaftNode Node => hosts.GetService<IRaftNode>();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public Task DisposeAsync() => hosts.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => hosts.DisposeAsync();
 
     [Fact]
     public void Node_has_its_id_and_the_status_of_a_follower_without_members()

@@ -13,10 +13,10 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     private readonly string dataDirectory = Directory.CreateTempSubdirectory("rxraft-hosting-").FullName;
     private readonly HangingStateMachine stateMachine = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
     /// <summary>Lets the state machine continue, and waits until the abandoned node has released its storage.</summary>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         stateMachine.Operation.Release();
         await WaitUntil(() => !IsStorageInUse());

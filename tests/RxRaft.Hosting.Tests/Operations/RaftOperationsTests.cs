@@ -12,7 +12,7 @@ public sealed class RaftOperationsTests : IAsyncLifetime
     private readonly HostCluster hosts = new(count: 3);
     private NodeId leader, follower;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await hosts.StartAll("MaxElectionTimeout=00:00:01.2");
         foreach (var id in hosts.Ids) await hosts.WaitFor(id, state => state.IsVoter && state.LastApplied > LogIndex.Zero);
@@ -20,7 +20,7 @@ public sealed class RaftOperationsTests : IAsyncLifetime
         follower = hosts.Ids.First(id => id != leader);
     }
 
-    public async Task DisposeAsync() => await hosts.DisposeAsync();
+    public async ValueTask DisposeAsync() => await hosts.DisposeAsync();
 
     [Fact]
     public async Task Leader_executes_only_requests_of_members_for_its_own_term()

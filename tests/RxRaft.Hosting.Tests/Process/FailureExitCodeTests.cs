@@ -32,7 +32,7 @@ public sealed class FailureExitCodeTests : IDisposable
         if (cause == "exception") work.SetException(new RaftRequestException(RequestFailure.Unknown, "timed out"));
         else if (cause == "lost lock") work.SetCanceled(new CancellationToken(canceled: true));
         else host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
-        var failure = await Record.ExceptionAsync(() => shutdown).WaitAsync(MaxWait);
+        var failure = await Record.ExceptionAsync(() => shutdown).AsTask().WaitAsync(MaxWait);
 
         // From .NET 11.0.0 on, the host also throws the exception of the service.
         Assert.Equal(exitCode == 1 && Environment.Version.Major >= 11, failure is not null);

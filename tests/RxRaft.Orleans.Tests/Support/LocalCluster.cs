@@ -1,9 +1,11 @@
 using System.Net;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Xunit.Sdk;
+using Xunit.v3;
 
 // Silos that compete for two cores would declare each other dead.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: Parallelization(Mode = ParallelMode.None)]
 
 namespace RxRaft.Orleans;
 
@@ -123,8 +125,8 @@ public sealed class SharedSilo : IAsyncLifetime
 
     public IHost Host { get; private set; } = null!;
 
-    public async Task InitializeAsync() =>
+    public async ValueTask InitializeAsync() =>
         Host = await cluster.StartSiloAsync("voter", configure: silo => silo.AddRaftGrainStorage("other"));
 
-    public async Task DisposeAsync() => await cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await cluster.DisposeAsync();
 }

@@ -1,13 +1,14 @@
 using RxRaft.Orleans;
-using Xunit.Abstractions;
+using Xunit.Sdk;
+using Xunit.v3;
 
-[assembly: TestCollectionOrderer($"RxRaft.Orleans.{nameof(OutagesLast)}", "RxRaft.Orleans.Tests")]
+[assembly: TestCollectionOrderer(typeof(OutagesLast))]
 
 namespace RxRaft.Orleans;
 
 /// <summary>Runs <see cref="OutageTests"/> last: after the failed start of a silo, Orleans keeps a core of this process busy.</summary>
 public sealed class OutagesLast : ITestCollectionOrderer
 {
-    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
-        testCollections.OrderBy(collection => collection.DisplayName.EndsWith(nameof(OutageTests), StringComparison.Ordinal));
+    public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections) where T : ITestCollection =>
+        [.. testCollections.OrderBy(collection => collection.TestCollectionDisplayName.Contains(nameof(OutageTests)))];
 }

@@ -163,7 +163,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime
         Assert.Equal((isOperator, isOperator ? 0 : 3), (session.IsOperator, (await ReceiveAsync()).AsSpan().Count("-NOPERM")));
     }
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen();
@@ -173,11 +173,11 @@ public sealed class ClientConnectionTests : IAsyncLifetime
         server.SendBufferSize = SmallBuffer;
     }
 
-    public Task DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         foreach (var socket in new[] { client, server, listener }) socket.Dispose();
         stop.Dispose();
-        return Task.CompletedTask;
+        return default;
     }
 
     private Task<int> SendAsync(string text) => client.SendAsync(Encoding.ASCII.GetBytes(text));

@@ -32,9 +32,9 @@ public sealed class LocalCluster : ProcessCluster, IAsyncLifetime
         new(CreateCommand(directory, clientPort, raftPort, options));
 
     /// <summary>Waits until the cluster has a leader.</summary>
-    public Task InitializeAsync() => program.WaitForLine("^ready$");
+    public async ValueTask InitializeAsync() => await program.WaitForLine("^ready$");
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => default;
 
     private static CliWrap.Command CreateCommand(string directory, int clientPort, int raftPort, string[] options) =>
         SampleProcess.CreateCommand(

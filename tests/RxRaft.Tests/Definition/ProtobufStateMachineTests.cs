@@ -16,9 +16,9 @@ public sealed class ProtobufStateMachineTests : IAsyncLifetime
 
     private IRaftClient<Stock> Remote => server.Remote.GetClient<Stock>();
 
-    public Task InitializeAsync() => server.StartAsync();
+    public async ValueTask InitializeAsync() => await server.StartAsync();
 
-    public Task DisposeAsync() => server.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => server.DisposeAsync();
 
     [Fact]
     public void Command_is_stored_as_its_name_and_its_message() =>

@@ -18,9 +18,9 @@ public sealed class RawBytesStateMachineTests : IAsyncLifetime
 
     private IRaftClient<Bytes> Remote => server.Remote.GetClient<Bytes>();
 
-    public Task InitializeAsync() => server.StartAsync();
+    public async ValueTask InitializeAsync() => await server.StartAsync();
 
-    public Task DisposeAsync() => server.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => server.DisposeAsync();
 
     [Fact]
     public void Command_is_stored_as_its_name_and_its_bytes() =>

@@ -18,13 +18,13 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
     private readonly Dictionary<NodeId, PlainNode<Arr<string>, string, int>> nodes = [];
     private readonly ProtocolOptions settings = ProtocolOptions.Paper with { Snapshots = new() { Entries = 60, TrailingEntries = 5 } };
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         foreach (var id in Configuration.Members) Start(id);
-        return Task.CompletedTask;
+        return default;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var node in nodes.Values) await node.DisposeAsync();
     }

@@ -11,9 +11,9 @@ public sealed class CertsCommandTests : IAsyncLifetime
 {
     private readonly Replicas replicas = new();
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync() => await replicas.DisposeAsync();
+    public async ValueTask DisposeAsync() => await replicas.DisposeAsync();
 
     [Fact]
     public async Task Cluster_runs_with_the_printed_settings_and_is_renewed_without_an_election()

@@ -219,7 +219,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
 
         public string TokenFile { get; } = Path.GetTempFileName();
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             await File.WriteAllTextAsync(TokenFile, Token);
             var builder = CreateBuilder().UseRaftEarlyStart();
@@ -231,7 +231,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
             await App.StartAsync().WaitAsync(MaxWait);
         }
 
-        public async Task DisposeAsync()
+        public async ValueTask DisposeAsync()
         {
             await App.DisposeAsync();
             File.Delete(TokenFile);

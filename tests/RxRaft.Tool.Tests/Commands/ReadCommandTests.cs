@@ -17,9 +17,9 @@ public sealed class ReadCommandTests : IAsyncLifetime
 {
     private Shops Cluster { get; set; } = null!;
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public async Task DisposeAsync() => await Cluster.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
 
     [Fact]
     public async Task Query_takes_a_text_a_number_or_JSON()

@@ -11,9 +11,9 @@ public sealed class RunningClusterTests : IAsyncLifetime
 {
     private readonly Replicas replicas = new();
 
-    public Task InitializeAsync() => replicas.StartAll();
+    public async ValueTask InitializeAsync() => await replicas.StartAll();
 
-    public async Task DisposeAsync() => await replicas.DisposeAsync();
+    public async ValueTask DisposeAsync() => await replicas.DisposeAsync();
 
     [Fact]
     public async Task Status_at_a_follower_shows_the_lag_and_silence_of_a_dead_member()

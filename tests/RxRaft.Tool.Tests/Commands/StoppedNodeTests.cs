@@ -10,9 +10,9 @@ public sealed class StoppedNodeTests(SingleReplica fixture) : IClassFixture<Sing
 {
     private readonly string data = fixture.Replicas.GetPath(S1), scratch = fixture.Replicas.GetPath(Guid.NewGuid());
 
-    public Task InitializeAsync() => fixture.Replicas.Stop(S1);
+    public async ValueTask InitializeAsync() => await fixture.Replicas.Stop(S1);
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public ValueTask DisposeAsync() => default;
 
     [Fact]
     public async Task Status_and_members_describe_the_directory()

@@ -5,12 +5,12 @@ public sealed class SingleReplica : IAsyncLifetime
 {
     internal Replicas Replicas { get; } = new(count: 1);
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await Replicas.StartAll($"Journal:Directory={Replicas.GetPath("journal")}");
         await Replicas.SetFlag(S1, "a");
         await Replicas.SetFlag(S1, "b");
     }
 
-    public async Task DisposeAsync() => await Replicas.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Replicas.DisposeAsync();
 }

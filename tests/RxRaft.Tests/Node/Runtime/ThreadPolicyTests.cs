@@ -30,9 +30,9 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
         policy.InputQueue.Open();
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
+    public ValueTask InitializeAsync() => default;
 
-    public Task DisposeAsync() => policy.StopAsync().WaitAsync(Timeout);
+    public async ValueTask DisposeAsync() => await policy.StopAsync().WaitAsync(Timeout);
 
     [Fact]
     public async Task Cancellation_of_leader_work_needs_neither_the_thread_pool_nor_the_thread_of_the_node()

@@ -22,7 +22,7 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
     private readonly List<PlainNode<int, int, int>> nodes = [];
     private readonly List<TestTransport> transports = [];
 
-    public Task InitializeAsync()
+    public ValueTask InitializeAsync()
     {
         foreach (var id in Configuration.Members) transports.Add(TestTransport.Start(id));
         ConnectAll([.. transports]);
@@ -35,10 +35,10 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
                 Storage = new InMemoryStorage(),
                 Protocol = Settings,
             }, stateMachine)));
-        return Task.CompletedTask;
+        return default;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         stateMachine.SlowCommand.Release();
         foreach (var node in nodes) await node.DisposeAsync();

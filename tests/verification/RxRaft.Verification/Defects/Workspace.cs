@@ -9,12 +9,11 @@ namespace RxRaft.Verification;
 /// <remarks>Nothing else is compiled again: no defect changes what other projects compile against.</remarks>
 internal sealed class Workspace : IDisposable
 {
-    private readonly string project, settings;
+    private readonly string project;
 
     public Workspace(string repository, string project)
     {
         this.project = project;
-        settings = Path.Combine(repository, "tests", "tests.runsettings");
 
         // Beside the build output, because tests find their files from there.
         var outputs = Path.Combine(repository, "tests", project, "bin", "Release");
@@ -29,13 +28,11 @@ internal sealed class Workspace : IDisposable
     public Option<TestFailure> FindFailure(IEnumerable<string> tests, TimeSpan timeout)
     {
         var filter = string.Join('|', tests.Select(test => $"FullyQualifiedName~{test}"));
-        var run = TimedProcess.RunDotnet(
-            Folder, timeout, "test", $"{project}.dll", "--settings", settings, "--filter", filter, "--", "xUnit.StopOnFail=true");
-        if (run.Output.Contains("No test matches", StringComparison.Ordinal)) throw new IOException($"{project} has no test with {filter}");
-        if (run.ExitCode == Some(0)) return None;
+        var run = TimedProcess.RunDotnet(Folder, timeout, $"{project}.dll", "-noColor", "-stopOnFail", "-filterVSTest", filter);
+        if (run.ExitCode == Some(0))
+            return Regex.IsMatch(run.Output, "Total: [1-9]") ? None : throw new IOException($"{project} has no test with {filter}");
 
-        // This is the line of xunit. That of the test platform can be missing, because a stop after a failure can crash the test host.
-        var failed = Regex.Match(run.Output, @"^\[xUnit\.net [^\]]*\]\s+(?:[\w.]+[.+])?(\w+\.\w+).*\[FAIL\]", RegexOptions.Multiline);
+        var failed = Regex.Match(run.Output, @"^ +(?:[\w.]+[.+])?(\w+\.\w+).*\[FAIL\]", RegexOptions.Multiline);
         if (failed.Success) return new TestFailure(failed.Groups[1].Value, IsReported: true);
 
         var ending = run.ExitCode.IsNone ? "the test does not end" : $"the test process has crashed: {run.Output}";
