@@ -27,7 +27,7 @@ internal static class StateMachineValidation
         catch (TypeNotKeptException failure)
         {
             throw new ArgumentException(
-                $"{stateMachine.GetType().Name} cannot be checked. {failure.Message}", nameof(stateMachine), failure);
+                $"{stateMachine.GetClassName()} cannot be checked. {failure.Message}", nameof(stateMachine), failure);
         }
     }
 
@@ -46,7 +46,7 @@ internal static class StateMachineValidation
 
         var rest = problems.Length > MaxNamedMembers ? $"; and {problems.Length - MaxNamedMembers} more" : "";
         throw new ArgumentException(
-            $"{stateMachine.GetType().Name} uses mutable types, but snapshots, timers and readers still need the old state after Apply. "
+            $"{stateMachine.GetClassName()} uses mutable types, but snapshots, timers and readers still need the old state after Apply. "
                 + $"{string.Join("; ", problems.Take(MaxNamedMembers))}{rest}. If your code copies each object before it changes it, "
                 + $"add this to the state machine instead: public override bool {nameof(stateMachine.AllowsMutableTypes)} => true;",
             nameof(stateMachine));
@@ -85,7 +85,7 @@ internal static class StateMachineValidation
         ];
         if (problems.Length > 0)
             throw new ArgumentException(
-                $"{stateMachine.GetType().Name} cannot be replicated as JSON: {JsonContractCheck.Describe(problems)}",
+                $"{stateMachine.GetClassName()} cannot be replicated as JSON: {JsonContractCheck.Describe(problems)}",
                 nameof(stateMachine));
 
         try
@@ -158,4 +158,8 @@ internal static class StateMachineValidation
         var members = types.SelectMany(type => ValueShape.For(type).Members);
         foreach (var member in members) _ = ValueShape.For(member.Type);        // the schema ends at the structs of a library
     }
+
+    /// <summary>Returns the name of the application's class, even if a check or a simulated fault wraps the state machine.</summary>
+    private static string GetClassName<TState>(this IStateMachine<TState> stateMachine) =>
+        (stateMachine is RaftStateMachine<TState> wrapper ? wrapper.Unwrapped : stateMachine).GetType().Name;
 }

@@ -21,6 +21,14 @@ public sealed class WorkloadSwarmTests
     }
 
     [Fact]
+    public void Invalid_state_machine_is_reported_under_its_own_name()
+    {
+        var swarm = new WorkloadSwarm<List<int>>(new(new MutableList(), (_, _, _) => new Clear()));
+
+        Assert.Contains("MutableList uses mutable types", swarm.Run(1).Failure!.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Trait(Category.Name, Category.Slow)]
     public void Unreliable_serializer_loses_data_only_if_snapshots_are_not_read_back()
     {
@@ -64,5 +72,16 @@ public sealed class WorkloadSwarmTests
         private int comparisons;
 
         public override object GetComparedValue(StringMap state) => state.IsEmpty ? 0 : ++comparisons;
+    }
+
+    private sealed class MutableList : RaftStateMachine<List<int>>
+    {
+        public override List<int> InitialState => [];
+    }
+
+    [RaftCommand("clear")]
+    private sealed record Clear : ICommand<List<int>, bool>
+    {
+        public (List<int>, bool) Apply(List<int> state, ApplyContext context) => ([], true);
     }
 }
