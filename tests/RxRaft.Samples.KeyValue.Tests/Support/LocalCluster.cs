@@ -34,7 +34,12 @@ public sealed class LocalCluster : ProcessCluster, IAsyncLifetime
     /// <summary>Waits until the cluster has a leader.</summary>
     public async ValueTask InitializeAsync() => await program.WaitForLine("^ready$");
 
-    public ValueTask DisposeAsync() => default;
+    /// <summary>xunit does not call <c>Dispose</c> on a fixture that has this method.</summary>
+    public ValueTask DisposeAsync()
+    {
+        Dispose();
+        return default;
+    }
 
     private static CliWrap.Command CreateCommand(string directory, int clientPort, int raftPort, string[] options) =>
         SampleProcess.CreateCommand(
