@@ -109,7 +109,7 @@ public static class RaftClusterExtensions
     private static IResourceBuilder<ProjectResource> WithStorage(this IResourceBuilder<ProjectResource> node, string prefix, string path) =>
         node.WithEnvironment($"{prefix}DataDirectory", path).WithEnvironment($"{prefix}Storage__SegmentBytes", "262144");
 
-    /// <remarks>Aspire kills a process about 12 s after the request to stop. A hand-over can take three times its timeout.</remarks>
+    /// <remarks>Aspire kills a process about 12 s after the request to stop. A handover can take three times its timeout.</remarks>
     private static IResourceBuilder<ProjectResource> WithQuickStop(this IResourceBuilder<ProjectResource> node, string prefix) =>
         node.WithEnvironment($"{prefix}LeadershipTransferTimeout", "00:00:02").WithEnvironment("DOTNET_SHUTDOWNTIMEOUTSECONDS", "8");
 

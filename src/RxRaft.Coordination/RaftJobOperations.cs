@@ -54,7 +54,7 @@ public static class RaftJobOperations
     /// <param name="occurrence">The current or next occurrence. If it was given up or was too late, this only ends the alarm.</param>
     /// <param name="author">The operator's name. The history shows it for manual executions and for skipped occurrences.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RaftRequestException">The request has failed, or there is no such job or uncompleted occurrence.</exception>
+    /// <exception cref="RaftRequestException">The request has failed, the job is unknown, or the occurrence is unknown or done.</exception>
     public static async Task SkipJobAsync(
         this RaftOperations operations, string name, DateTimeOffset occurrence, string author,
         CancellationToken cancellationToken = default)

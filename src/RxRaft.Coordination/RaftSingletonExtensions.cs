@@ -45,7 +45,7 @@ public static class RaftSingletonExtensions
         return builder;
     }
 
-    /// <summary>Turns all hosted services that a function registers into singleton services, as for a message bus.</summary>
+    /// <summary>Turns the hosted services that a function registers, such as a message bus, into singleton services.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="onLeaseLost">Usually <see cref="OnLeaseLost.Exit"/>, because few libraries can start twice in one process.</param>
     /// <param name="register">Called at once, with the application's services. Other services that it adds are left unchanged.</param>

@@ -92,7 +92,7 @@ public static class RaftWorkersExtensions
                 : HealthCheckResult.Healthy());
     }
 
-    /// <summary>Begins the hand-over early, because other services may use up the time for the shutdown.</summary>
+    /// <summary>Begins the handover early, because other services may use up the time for the shutdown.</summary>
     private sealed class Shutdown(RaftWorkers workers) : IHostedLifecycleService
     {
         public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -7,7 +7,7 @@ using RxRaft.Transport;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Prepares a whole application for a test in real time, such as a test with <c>WebApplicationFactory</c>.</summary>
+/// <summary>Prepares a whole application for a test in real time, for example with <c>WebApplicationFactory</c>.</summary>
 public static class InMemoryRaftExtensions
 {
     /// <summary>Gives the node and each client of the application a new cluster of its own, whatever the configuration says.</summary>

@@ -7,8 +7,8 @@ namespace RxRaft.Testing;
 /// <summary>Runs processes outside a <see cref="SimulatedCluster"/>, such as workers and holders of locks, in its virtual time.</summary>
 /// <remarks>
 /// The processes run the real remote client against the real server, over simulated sockets. Call these methods on the thread of the test.
-/// They throw an <see cref="ArgumentException"/> for a client of another cluster, and an <see cref="ObjectDisposedException"/> if the
-/// cluster is disposed.
+/// They throw an <see cref="ArgumentException"/> for a client of another cluster. After the cluster has been disposed, they throw an
+/// <see cref="ObjectDisposedException"/>.
 /// </remarks>
 public static class SimulatedClients
 {

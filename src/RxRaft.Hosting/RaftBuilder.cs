@@ -28,8 +28,7 @@ public sealed class RaftBuilder
     /// <summary>Adds a state machine. Services can then inject its <see cref="IRaftClient{TState}"/>, at any time.</summary>
     /// <typeparam name="TState">Its state. Each state machine of an application needs a type of its own.</typeparam>
     /// <param name="stateMachine">
-    /// Every node must add it. A client adds the state machines that it uses, in any version, and needs only their names, serializers and
-    /// levels.
+    /// Every node must add it. A client that uses it may add any version, and needs only its name, serializer and feature levels.
     /// </param>
     /// <param name="configure">
     /// Adds the handlers of its outboxes, its alarms and its drain. Called at once at a node. A client needs none of these.

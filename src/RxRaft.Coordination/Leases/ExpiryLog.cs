@@ -54,6 +54,6 @@ internal static partial class ExpiryLog
 
     [LoggerMessage(97, LogLevel.Warning,
         "In the state machine '{StateMachine}', the leases of these owners have expired, "
-        + "because they have crashed, hang or are unreachable: {Owners}")]
+        + "because they have crashed, are hanging or are unreachable: {Owners}")]
     private static partial void OwnersExpired(this ILogger logger, Exception? failure, string stateMachine, string owners);
 }

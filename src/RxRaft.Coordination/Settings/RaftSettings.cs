@@ -73,7 +73,7 @@ public sealed class RaftSettings
     /// <summary>Restores the values that the keys of one change had before that change. The undo is itself a new change.</summary>
     /// <param name="revision">From a <see cref="SettingsRejection"/>, or from <c>rxraft settings history</c>.</param>
     /// <param name="cancellationToken">Ends the wait. The undo may still be applied.</param>
-    /// <remarks>The history keeps at most the last 100 changes. A replaced list or section counts as one value.</remarks>
+    /// <remarks>The history keeps at most the last 100 changes. A replaced list or section is undone only as a whole.</remarks>
     /// <exception cref="ArgumentException">The options of this process or of a node reject those values. Nothing has changed.</exception>
     /// <exception cref="RaftRequestException">
     /// The undo has timed out, or was rejected. If one of the keys has been given another value since, or the history lacks the revision,

@@ -3,7 +3,7 @@ using System.Linq;
 
 namespace RxRaft.Coordination;
 
-/// <summary>Gives each partition a preferred owner, like Kafka's preferred leader. It changes only when the members do.</summary>
+/// <summary>Gives each partition a preferred owner, like Kafka's preferred leader. Only member changes affect that.</summary>
 /// <remarks>It knows nothing of failures. Each rule reads only the members that it changes.</remarks>
 internal static class GroupBalancer
 {

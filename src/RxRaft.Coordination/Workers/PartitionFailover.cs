@@ -174,7 +174,7 @@ internal static class PartitionFailover
         group.SetRecord(number, record with { Failure = new(count, since, date, Last: group.Now, RetryAt: group.Now + backoff, error) });
     }
 
-    /// <summary>Goes once through all members besides the preferred owner, whose partitions begin at different members.</summary>
+    /// <summary>Tries each member except the preferred owner once. The first choice varies between partitions.</summary>
     /// <returns>Null when it is the turn of the preferred owner again.</returns>
     private static Guid? FindNextFallback(GroupState group, int number, PartitionRecord record)
     {

@@ -57,8 +57,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <returns>
     /// Completes when the token is cancelled or the member leaves, and all work has returned. Fails if the node of this process halts. If
     /// the work throws, the exception is logged, and the work starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. From the third
-    /// failure in a row, each failure passes the partition to the next member, until the work makes progress. The other partitions
-    /// continue.
+    /// failure in a row, each failure passes the partition to the next member, until the work makes progress. A failure does not affect the
+    /// work on the other partitions.
     /// </returns>
     /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
     public Task RunWhileOwnerAsync(Func<PartitionContext, CancellationToken, Task> work, CancellationToken cancellationToken = default)

@@ -22,7 +22,7 @@ internal abstract record WorkerInput
 
     public sealed record WorkRemoved(Guid Member, int Work) : WorkerInput;
 
-    public sealed record RunChanged(RunKey Run, SupervisorInput Input) : WorkerInput;
+    public sealed record RunChanged(ExecutionKey Run, SupervisorInput Input) : WorkerInput;
 
     public sealed record LeaseHeld(int Epoch, LeaseId Lease) : WorkerInput;
 
@@ -65,10 +65,10 @@ internal abstract record WorkerEffect
     public sealed record Report(LeaseId Lease, long Sequence, Arr<MemberReport> Members, Arr<PartitionReport> Partitions) : WorkerEffect;
 
     /// <param name="Supervisor">The state that starts the execution.</param>
-    public sealed record Start(RunKey Run, Supervisor Supervisor) : WorkerEffect;
+    public sealed record Start(ExecutionKey Run, Supervisor Supervisor) : WorkerEffect;
 
     /// <param name="Reason">For the log.</param>
-    public sealed record Cancel(RunKey Run, string Reason) : WorkerEffect;
+    public sealed record Cancel(ExecutionKey Run, string Reason) : WorkerEffect;
 
     /// <summary>Reports that all executions of a work have ended, and that no other will start.</summary>
     public sealed record EndWork(int Work) : WorkerEffect;
@@ -83,7 +83,7 @@ internal abstract record WorkerEffect
 internal enum WorkerNotice { Joined, JoinDelayed, JoinRefused, LeaseLost, ShareWithheld, RunStuck }
 
 /// <summary>Identifies the supervisor of one work on one partition.</summary>
-internal readonly record struct RunKey(Guid Member, int Work, int Partition) : IComparable<RunKey>
+internal readonly record struct ExecutionKey(Guid Member, int Work, int Partition) : IComparable<ExecutionKey>
 {
-    public int CompareTo(RunKey other) => (Member, Work, Partition).CompareTo((other.Member, other.Work, other.Partition));
+    public int CompareTo(ExecutionKey other) => (Member, Work, Partition).CompareTo((other.Member, other.Work, other.Partition));
 }

@@ -11,7 +11,7 @@ namespace RxRaft.Coordination;
 
 /// <summary>Work that runs on each partition of a member.</summary>
 /// <param name="Run">Gets the context of the execution, and a token that stops it.</param>
-/// <param name="OnEnded">Called once, after the last run: with the reason if the member's node has halted, otherwise with null.</param>
+/// <param name="OnEnded">Called once, after the last execution: with the reason if the member's node has halted, or with null.</param>
 /// <param name="ReportsProgress">See <see cref="Supervisor.ReportsProgress"/>.</param>
 internal sealed record PartitionWork(Func<PartitionContext, CancellationToken, Task> Run, Action<Exception?> OnEnded, bool ReportsProgress);
 
@@ -21,7 +21,7 @@ internal sealed class WorkerRunner
 {
     private readonly ConcurrentDictionary<Guid, AsyncSubject<Unit>> departures = [];
     private readonly ConcurrentDictionary<int, PartitionWork> works = [];
-    private readonly ConcurrentDictionary<RunKey, WorkExecution> runs = [];
+    private readonly ConcurrentDictionary<ExecutionKey, WorkExecution> runs = [];
     private readonly ReducerRunner<WorkerSchedule, WorkerInput, WorkerEffect> runner;
     private readonly WorkerServices services;
     private readonly IObservable<int> epochs;
@@ -143,7 +143,7 @@ internal sealed class WorkerRunner
                 : End(cause));
     }
 
-    private IObservable<WorkerInput> Start(RunKey key, Supervisor supervisor, LeaseHandle held)
+    private IObservable<WorkerInput> Start(ExecutionKey key, Supervisor supervisor, LeaseHandle held)
     {
         var (member, work) = (State.Members[key.Member], works[key.Work]);
         var name = member.Partitions == 1 ? $"'{member.Key.Group}'" : $"partition {key.Partition} in the group '{member.Key.Group}'";
@@ -157,7 +157,7 @@ internal sealed class WorkerRunner
             .Select(input => new WorkerInput.RunChanged(key, input));
     }
 
-    private IObservable<WorkerInput> Cancel(RunKey key, string reason)
+    private IObservable<WorkerInput> Cancel(ExecutionKey key, string reason)
     {
         runs.GetValueOrDefault(key)?.Cancel(reason, stop => services.Threads.Run(() => LostTokens.CancelAndIgnoreFailures(stop)));
         return Effects<WorkerInput>.None;

@@ -15,7 +15,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     /// <summary>A refusal rarely ends soon, and each one is an entry in the log.</summary>
     private static readonly TimeSpan RefusalBackoff = TimeSpan.FromSeconds(3);
 
-    /// <summary>Enough for a fail-over. Without a cluster, a longer wait would only delay the end of the process.</summary>
+    /// <summary>Enough for a failover. Without a cluster, a longer wait would only delay the end of the process.</summary>
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
     private enum LeasePhase { Outside, Opening, Observing, Holding, Ended }
@@ -52,7 +52,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     private MonotonicTime RejoinAt { get; init; } = MonotonicTime.Never;
 
     /// <summary>The deadlines of the supervisors. There may be thousands, so a step must not read them all.</summary>
-    private ImmutableSortedSet<(MonotonicTime Time, RunKey Run)> Deadlines { get; init; } = [];
+    private ImmutableSortedSet<(MonotonicTime Time, ExecutionKey Run)> Deadlines { get; init; } = [];
 
     /// <summary>The members that the latest view has named.</summary>
     private ImmutableSortedSet<Guid> Viewed { get; init; } = [];
@@ -247,7 +247,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     }
 
     /// <summary>Tells a supervisor whether its work should run.</summary>
-    private Next Adjust(RunKey run, MonotonicTime now) =>
+    private Next Adjust(ExecutionKey run, MonotonicTime now) =>
         Members.GetValueOrDefault(run.Member) is { } member && member.Works.GetValueOrDefault(run.Work) is { IsEnding: false }
         && member.Assignments.GetValueOrDefault(run.Partition) is { Revocation: null, IsOffer: false } assignment
             ? Supervise(run, new SupervisorInput.Granted(assignment.Token, assignment.History), now)
@@ -256,7 +256,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     private Next TickSupervisors(MonotonicTime now) => ForEach(
         Deadlines.TakeWhile(deadline => deadline.Time <= now), (one, due) => one.Supervise(due.Run, new SupervisorInput.Tick(), now));
 
-    private Next Supervise(RunKey run, SupervisorInput input, MonotonicTime now)
+    private Next Supervise(ExecutionKey run, SupervisorInput input, MonotonicTime now)
     {
         var member = Members.GetValueOrDefault(run.Member);
         if (member?.Works.GetValueOrDefault(run.Work) is not { } work) return this;

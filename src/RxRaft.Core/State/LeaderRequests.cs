@@ -31,7 +31,7 @@ public sealed record LeaderRequests(
     /// <summary>An operator's request to raise the levels that are held; null if there is none.</summary>
     public PendingUpgrade? Upgrade { get; init; }
 
-    /// <summary>How long a planned hand-over waits for the leader's work; zero if there is none to wait for.</summary>
+    /// <summary>How long a planned handover waits for the leader's work; zero if there is none to wait for.</summary>
     public TimeSpan DrainTimeout { get; init; }
 
     /// <summary>Whether the log must not grow, so that the target of a transfer can catch up.</summary>

@@ -112,7 +112,7 @@ public abstract record Payload
     /// <param name="Session">An ordered session without commands. A claim never succeeds against a session with a higher id.</param>
     /// <remarks>
     /// Like the transactional id of Kafka, with the session id as the epoch. The session is opened before, by an entry of its own. So a
-    /// delayed copy of either entry cannot take the stream from a later caller.
+    /// delayed copy of either entry cannot take the stream from a later attempt.
     /// </remarks>
     public sealed record ClaimStream(string Name, SessionId Session) : Payload
     {

@@ -21,7 +21,7 @@ public sealed record PreferenceState(Option<NodeId> LastLeader, MonotonicTime Le
     /// <summary>Until then, this node does not hand over again for code that only a leader runs, such as its work or a timer.</summary>
     public MonotonicTime ToleratesStallsUntil { get; init; }
 
-    /// <summary>Whether the latest such stall has begun in that time. The one that has caused a hand-over is never tolerated.</summary>
+    /// <summary>Whether the latest such stall has begun in that time. The one that has caused a handover is never tolerated.</summary>
     public bool IsStallRepeated { get; init; }
 
     /// <summary>The term in which this node has last handed over because it was saturated.</summary>

@@ -6,7 +6,7 @@ namespace RxRaft.Protocol;
 internal readonly record struct NamedStream(SessionId Session, long AppliedCount);
 
 /// <summary>Applies <see cref="Payload.ClaimStream"/>.</summary>
-/// <remarks>Unlike a session (§6.3), a name never expires: its next run would begin at 0, and apply every command again.</remarks>
+/// <remarks>Unlike a session (§6.3), a name never expires: its next attempt would begin at 0, and apply every command again.</remarks>
 internal static class NamedStreams
 {
     /// <summary>Returns the sessions after a claim, and the number of applied commands or a rejection.</summary>

@@ -118,7 +118,7 @@ public abstract record Input
     /// <param name="Target">The voter that should become leader.</param>
     public sealed record TransferLeadership(RequestId Request, NodeId Target) : Input;
 
-    /// <summary>The leader has begun or ended work that a planned hand-over should not interrupt. Other nodes ignore it.</summary>
+    /// <summary>The leader has begun or ended work that a planned handover should not interrupt. Other nodes ignore it.</summary>
     /// <param name="DrainTimeout">The new <see cref="LeaderRequests.DrainTimeout"/>: zero if the work has ended.</param>
     public sealed record LeaderWorkChanged(TimeSpan DrainTimeout) : Input;
 

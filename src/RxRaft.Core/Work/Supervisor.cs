@@ -152,7 +152,7 @@ internal sealed record FailureStreak(int Count, MonotonicTime Since, MonotonicTi
 
     public TimeSpan Backoff => GetBackoff(Count);
 
-    /// <summary>Returns the time between the latest of so many failures and the next run.</summary>
+    /// <summary>Returns the time between the latest of so many failures and the next execution.</summary>
     public static TimeSpan GetBackoff(int count) => Restarts.GetDelay(count);
 
     /// <param name="span">The time from the first of these failures to the latest.</param>
@@ -172,7 +172,7 @@ internal abstract record WorkPhase
 
     public sealed record Running(MonotonicTime Since) : WorkPhase;
 
-    /// <summary>The last run has failed.</summary>
+    /// <summary>The last execution has failed.</summary>
     public sealed record BackingOff : WorkPhase;
 
     /// <summary>The execution with this token is cancelled, and has not returned.</summary>

@@ -197,8 +197,8 @@ public sealed class Swarm
     /// <param name="request">Receives a new scope of services. It may throw during faults, but must succeed within 30 s afterwards.</param>
     /// <param name="at">Selects one process or more. By default all clients, or all nodes if there are no clients.</param>
     /// <remarks>
-    /// A request may throw during a fault, and for a minute after it. At other times, any exception except a <c>RaftRequestException</c>
-    /// fails the test. A failed assertion of your test framework always fails the test.
+    /// A request may throw during a fault, and for a minute after it. At other times, an exception fails the test at once, unless it is a
+    /// <c>RaftRequestException</c> or a cancellation. A failed assertion of your test framework always fails the test.
     /// </remarks>
     public Swarm WithRequests(Func<IServiceProvider, Task> request, Func<SwarmProcess, bool>? at = null)
     {
@@ -286,8 +286,7 @@ public sealed class Swarm
     /// <param name="rule">The name of the rule, such as <c>mails are sent</c>.</param>
     /// <param name="holds">Called every 0.1 s of virtual time, once a majority and some clients are healed.</param>
     /// <param name="subject">
-    /// The text with which a word must begin in the name or message of an alarm, or of a health check that is not healthy. The comparison
-    /// is case-insensitive.
+    /// A word in the name or message of an alarm, or of a health check that is not healthy, must begin with this text. Case is ignored.
     /// </param>
     public Swarm HoldsOrIsReported(string rule, Func<bool> holds, string subject)
     {

@@ -22,8 +22,7 @@ public abstract record LinearizabilityResult<TCommand, TResult>
 
     /// <summary>The history is not linearizable: no order explains it.</summary>
     /// <param name="LongestPrefix">
-    /// The start of an order that explains as many operations as possible. It has only operations of the partition key whose history is not
-    /// linearizable.
+    /// The start of an order that explains as many operations as possible. It has only operations with the partition key that failed.
     /// </param>
     /// <param name="BlockedOperations">The operations of which one must come next, but none can.</param>
     /// <param name="Explanation">The state after the prefix, and the result that each blocked operation would have there.</param>

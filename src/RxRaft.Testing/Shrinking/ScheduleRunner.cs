@@ -67,7 +67,7 @@ internal sealed class ScheduleRunner : IClusterView
             Nodes.Exists(other => GetDurableState(other).Log.Configuration.Metadata.HasOtherDisk(node, state.Identity.Info.Disk)));
 
     /// <summary>Creates an event that starts a node as it last started, with its current storage.</summary>
-    /// <remarks>A node that has not started yet starts as in the original run.</remarks>
+    /// <remarks>A node that has not started yet starts as in the original simulation.</remarks>
     public ScheduleEvent.NodeStart CreateRestart(NodeId node)
     {
         var start = lastStarts.TryGetValue(node, out var last)
@@ -121,7 +121,7 @@ internal sealed class ScheduleRunner : IClusterView
         return true;
     }
 
-    /// <summary>Returns whether the node had started before in the original run, and has lost its storage since.</summary>
+    /// <summary>Returns whether the node had started before in the original simulation, and has lost its storage since.</summary>
     /// <remarks>The part of the simulation that is replayed need not contain the earlier start.</remarks>
     private bool IsRestartWithLostStorage(ScheduleEvent.NodeStart start)
     {

@@ -5,7 +5,7 @@ namespace RxRaft.Testing;
 /// <param name="limits">The longest delay and the largest size. Without a delay, only inputs of the same instant form a batch.</param>
 internal sealed class BatchPlanner(ulong seed, BatchPlan limits)
 {
-    /// <summary>The limits in swarm tests. The delay is about the latency of the network, so that messages meet in a batch.</summary>
+    /// <summary>The limits under fault injection. The delay is about the network latency, so that messages meet in a batch.</summary>
     public static readonly BatchPlan SwarmLimits = BatchPlan.Immediate with { Delay = TimeSpan.FromMilliseconds(2) };
 
     private const double DelayProbability = 0.125, LimitProbability = 0.125;

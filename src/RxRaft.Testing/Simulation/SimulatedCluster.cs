@@ -13,8 +13,7 @@ namespace RxRaft.Testing;
 /// <remarks>
 /// On a virtual-time scheduler, such as <c>TestScheduler</c>, time passes only in <see cref="RunFor"/> and <see cref="RunUntil"/>, in
 /// <see cref="Await(Task, TimeSpan?)"/>, or when the test advances the scheduler. Everything runs on the calling thread, and the same seed
-/// gives the same simulation in every process. On a real-time scheduler the cluster runs by itself; use it only on the thread of that
-/// scheduler.
+/// gives the same simulation in every process. On a real-time scheduler the cluster runs by itself. Use it only on that scheduler's thread.
 /// </remarks>
 public sealed class SimulatedCluster : IDisposable, IClusterView
 {
@@ -263,8 +262,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     }
 
     /// <summary>
-    /// Fills or frees the disk of a node, whether it is running or not. With low space, some snapshots do not fit. With exhausted space, no
-    /// snapshot fits.
+    /// Fills or frees the disk of a node, running or not. With low space, some snapshots do not fit. With exhausted space, none fits.
     /// </summary>
     /// <exception cref="InvalidOperationException"><see cref="StorageFaults.CanFillUp"/> is not set.</exception>
     public void SetDiskSpace(NodeId node, DiskSpace space)

@@ -5,8 +5,8 @@ namespace RxRaft.Testing;
 
 /// <summary>Options of a <see cref="SimulatedCluster"/>.</summary>
 /// <remarks>
-/// Simulated nodes without services differ from real nodes in two defaults. They have the short election timeouts of the Raft paper (see
-/// <see cref="Protocol"/>), and their requests have no timeout.
+/// Unlike real nodes, simulated nodes without services have no request timeout. By default, they also use the short election timeouts of
+/// the Raft paper: see <see cref="Protocol"/>.
 /// </remarks>
 public sealed record SimulatedClusterOptions
 {

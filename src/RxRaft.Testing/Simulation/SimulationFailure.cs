@@ -22,8 +22,7 @@ public sealed record SimulationFailure
     public const string Linearizability = "Linearizability";
 
     /// <summary>
-    /// The property that the applied commands of a stream (<c>ProposeInOrder</c>) are a prefix of the stream: in order, and each applied
-    /// once.
+    /// The property that the applied commands of a stream (<c>ProposeInOrder</c>) are a prefix of the stream: in order, and each once.
     /// </summary>
     public const string CommandOrder = "Command Order";
 

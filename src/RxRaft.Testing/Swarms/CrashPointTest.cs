@@ -28,8 +28,8 @@ public sealed class CrashPointTest<TState>(Workload<TState> workload)
     };
 
     /// <summary>
-    /// Creates the algorithm of each simulation. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to see whether the
-    /// test detects it.
+    /// Creates the algorithm of each simulation. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to find out
+    /// whether this test detects that defect.
     /// </summary>
     [Experimental("RXRAFT001")]
     public Func<Func<NodeState, Input, Transition>> AlgorithmFactory { get; init; } = () => Raft.Step;
@@ -68,8 +68,7 @@ public sealed class CrashPointTest<TState>(Workload<TState> workload)
     /// <summary>Runs the cluster with a crash at one point. The result is the same in every process.</summary>
     /// <param name="seed">The seed of the simulation.</param>
     /// <param name="point">
-    /// One of the <see cref="FindCrashPoints"/> of this seed; <c>default</c> for a simulation without a crash. The test fails if no node
-    /// reaches the point.
+    /// One of the <see cref="FindCrashPoints"/> of this seed; <c>default</c> for no crash. The test fails if no node reaches the point.
     /// </param>
     /// <param name="onCreated">Receives the cluster before it starts, for example to subscribe to its events.</param>
     public SimulationResult Run(ulong seed, CrashPoint point, Action<SimulatedCluster>? onCreated = null)

@@ -70,7 +70,7 @@ internal sealed class FeedCheck<TState>
 
         private SeededRandom Random => check.random;
 
-        /// <summary>From now on it reads at the leader, and long enough for a mark.</summary>
+        /// <summary>From now on it reads at the leader, and long enough for a CaughtUp item.</summary>
         public void Settle()
         {
             isSettling = true;

@@ -74,11 +74,10 @@ public interface IRaftClient<TState>
     /// </returns>
     /// <exception cref="ArgumentNullException">The command is null.</exception>
     /// <remarks>
-    /// §6.3. <c>Timeout</c> and <c>Retry</c> are safe. A new subscription joins the running request, or makes a new request if the previous
-    /// one has certainly had no effect. Unsubscribing does not withdraw the command. If it may have been applied, the request goes on until
-    /// a whole <c>RequestTimeout</c> has passed without a subscriber, or the cluster has dropped the session. If there is no answer by
-    /// then, each later subscription fails with <see cref="RequestFailure.Unknown"/>. So limit the retries. Repeated errors come 250 ms
-    /// apart.
+    /// §6.3. <c>Timeout</c> and <c>Retry</c> are safe. A new subscription joins the running request, or makes a new one if the last request
+    /// certainly had no effect. Unsubscribing does not withdraw the command. If it may have been applied, the request goes on until a whole
+    /// <c>RequestTimeout</c> has passed without a subscriber, or the cluster has dropped the session. Without an answer by then, each later
+    /// subscription fails with <see cref="RequestFailure.Unknown"/>. So limit the retries. Repeated errors come 250 ms apart.
     /// </remarks>
     IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command);
 
@@ -203,13 +202,12 @@ public interface IRaftClient<TState>
     /// </returns>
     /// <exception cref="ArgumentException">The argument cannot be serialized, or at a node, <c>ChangedBy</c> has a wrong type.</exception>
     /// <remarks>
-    /// §6.4. The first value is read linearizably, without a time limit. So values never go back in time, also across failovers and
+    /// §6.4. The first value is read linearizably, without a time limit. So values never go back in time, even across failovers and
     /// restarts, unless the cluster is restored. If several changes follow each other quickly, the observer may get only the last one.
     /// Without a leader nothing arrives, so silence does not prove that a value is still current. Observers run outside the node, one value
     /// at a time, and may block. One that throws is unsubscribed. The node runs the query after each change of the state, once for all
     /// observers of the same argument, unless <c>ChangedBy</c> excludes that change. A node accepts up to <see cref="Limits.MaxObservers"/>
-    /// observers, and a view counts once for each of its results. Repeated errors come 250 ms apart, so <c>Retry</c> needs no backoff of
-    /// its own.
+    /// observers, and a view counts once for each of its results. Repeated errors come 250 ms apart, so <c>Retry</c> needs no backoff.
     /// </remarks>
     IRaftObservable<T> Observe<T>(IRaftView<TState, T> view);
 
@@ -231,8 +229,8 @@ public interface IRaftClient<TState>
     /// The position may come from any node; if the node that serves the feed is behind, the feed waits. Items arrive on threads of RxRaft,
     /// one at a time, and under load in batches. In virtual time they arrive at the instant of their step. An observer may block, and skips
     /// nothing until it is behind by <see cref="Limits.MaxFeedCommands"/> or <see cref="Limits.MaxFeedBytes"/>: it then gets a reset.
-    /// A remote subscription moves between the nodes, and waits while none can be reached. Its state may be larger than a frame. A remote
-    /// client can have at most 4,096 subscriptions.
+    /// A remote subscription moves between the nodes, and waits while none can be reached. Its state may be larger than a frame. Each node
+    /// serves at most 4,096 subscriptions of one remote client.
     /// </remarks>
     IObservable<FeedItem<TState>> ObserveFeed(FeedPosition? after = null, bool allowReset = true);
 

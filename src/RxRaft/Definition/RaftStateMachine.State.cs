@@ -155,8 +155,8 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// <para>
     /// Runs on the thread that applies commands, after each batch of them, so it must be quick: take the first item of a sorted collection.
     /// The leader tries each due timer in advance: it calls <see cref="Apply"/> and this method on another thread, sometimes with another
-    /// time in the context, and throws that state away. The dry run of <see cref="UpgradeState"/> also calls this method on another thread.
-    /// If the command has not returned after 10 s in that trial, the leader raises <see cref="AlarmKind.TimerHangs"/>.
+    /// time in the context, and throws that state away. If that trial has not ended after 10 s, the leader raises
+    /// <see cref="AlarmKind.TimerHangs"/>. The dry run of <see cref="UpgradeState"/> also calls this method on another thread.
     /// </para>
     /// </remarks>
     public virtual RaftTimer<TState>? GetNextTimer(TState state) => null;

@@ -12,10 +12,9 @@ namespace RxRaft;
 /// </para>
 /// <para>
 /// A new observer gets the current value within <c>Subscribe</c>. Later values arrive outside the node, on a thread of RxRaft, in order and
-/// one at a time. An observer may block: it delays only other observers, and only briefly. Afterwards it skips to the latest value. In
-/// virtual time it gets every value, at the same instant. The last value describes a stopped node. Then a disposal completes the stream,
-/// and a halt fails it with the reason. An observer that throws is unsubscribed. A host logs its exception; without a host, it is written
-/// to standard error.
+/// one at a time. An observer may block: it delays only other observers, and only briefly. It then skips to the latest value. In virtual
+/// time it gets every value, at the same instant. The last value describes a stopped node. Then a disposal completes the stream, and a halt
+/// fails it with the reason. An observer that throws is unsubscribed. A host logs the exception. Otherwise it goes to standard error.
 /// </para>
 /// </remarks>
 public interface IRaftNode
@@ -74,8 +73,8 @@ public interface IRaftNode
     /// loss of all data, see <see cref="ProtocolOptions.MinTerm"/>.
     /// </param>
     /// <param name="progressTimeout">
-    /// An execution that reports no progress for this time is cancelled, and counts as failed, even if it has returned. 1 s to 30 days, or
-    /// null.
+    /// An execution that reports no progress for this time is cancelled, and counts as failed, even if it has returned. The range is 1 s to
+    /// 30 days. Null means no limit.
     /// </param>
     /// <param name="cancellationToken">Cancels the current execution and prevents further ones.</param>
     /// <exception cref="ArgumentException">The work is null, or the timeout is out of range.</exception>

@@ -145,7 +145,7 @@ public sealed class RaftNode : IRaftNode, IAsyncDisposable
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <remarks>
     /// The period ends earlier if the leader changes, or the state grows by a sixteenth of <see cref="Limits.MaxStateBytes"/>. So first
-    /// stop the writers that have filled it. Followers learn of it with the next heartbeat.
+    /// stop the writers that have filled the state. Followers learn of the period with the next heartbeat.
     /// </remarks>
     /// <exception cref="RaftRequestException">
     /// The duration is invalid, or this node is not the leader; a host's <c>RaftOperations</c> works at any node.

@@ -8,7 +8,7 @@ public sealed class WorkerScheduleTests
 {
     private static readonly Guid Member = new(1, 0, 0, new byte[8]), Second = new(2, 0, 0, new byte[8]);
     private static readonly LeaseId Lease = new(Guid.Empty, 1);
-    private static readonly RunKey Run = new(Member, Work: 1, Partition: 0);
+    private static readonly ExecutionKey Run = new(Member, Work: 1, Partition: 0);
     private static readonly Assignment Owned = new(Number: 0, Token: 7, FirstToken: 7);
     private static readonly Assignment Revoked = Owned with { Revocation = Revocation.Rebalance };
     private static readonly Obstacle Timeout = new("timed out", IsRefusal: false);

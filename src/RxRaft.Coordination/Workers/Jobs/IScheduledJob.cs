@@ -15,8 +15,8 @@ public interface IScheduledJob
     /// </param>
     /// <returns>
     /// If the task completes before the token is cancelled, the occurrence is done. If it throws, the occurrence is retried according to
-    /// the <see cref="JobOptions"/>, in another process if there is one. A process can crash just after the work, so make the work
-    /// idempotent.
+    /// the <see cref="JobOptions"/>, in another process if there is one. The work must be idempotent, because a process can crash just
+    /// after it has finished the work.
     /// </returns>
     Task ExecuteAsync(JobContext context, CancellationToken cancellationToken);
 }

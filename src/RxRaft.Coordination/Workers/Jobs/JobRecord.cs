@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace RxRaft.Coordination;
 
-/// <summary>How one occurrence of a job has ended, or several skipped occurrences in a row. Times come from the cluster, in UTC.</summary>
+/// <summary>The outcome of one occurrence of a job, or of several skipped ones in a row. Times come from the cluster, in UTC.</summary>
 public sealed record JobRecord
 {
     /// <summary>The time in the schedule; the first one if there are several.</summary>

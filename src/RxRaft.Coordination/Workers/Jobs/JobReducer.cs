@@ -183,7 +183,7 @@ internal static class JobReducer
             Failures = failures,
         };
 
-        // After a crash, the next owner gives it up, because a report may still come. A manual one must not wait for a pause to end.
+        // After a crash, the next owner gives it up, because a report may still come. A manual attempt must not wait out a pause.
         var isLast = (!hasCrashed && count >= job.Definition.MaxAttempts) || (run.Author is not null && job.PausedBy is not null);
         return isLast ? failed.GiveUp(JobReason.NoAttemptsLeft) : failed;
     }

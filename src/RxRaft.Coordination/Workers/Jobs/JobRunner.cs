@@ -16,7 +16,7 @@ internal sealed class JobRunner(
     /// <summary>The owner then asks again, in case the cluster's wall clock was wrong and has been set back.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
-    /// <summary>Enough for a fail-over. For this long, an owner that has to go keeps the job, so that its report arrives first.</summary>
+    /// <summary>Enough for a failover. For this long, an owner that has to go keeps the job, so that its report arrives first.</summary>
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(3);
 
     private readonly string name = JobState.GetName(group);

@@ -16,7 +16,7 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
 
     public const int MaxHistory = 30;
 
-    /// <summary>Enough for the lease of a dead owner to expire, and for a fail-over.</summary>
+    /// <summary>Enough for the lease of a dead owner to expire, and for a failover.</summary>
     private static readonly TimeSpan MaxStartDelay = TimeSpan.FromMinutes(1);
 
     /// <summary>Counts the steps.</summary>

@@ -5,8 +5,8 @@ public enum OnLeaseLost
 {
     /// <summary>The service is cancelled, and the process continues. Each ownership gets a new instance in a new scope.</summary>
     /// <remarks>
-    /// After an exception, the service restarts in 1 to 10 s. From the third exception in a row, it moves to another replica. Choose this
-    /// only if the service leaves nothing running when it has stopped, and closes none of its injected dependencies. A simulation with
+    /// If the service throws, it restarts after 1 to 10 s. From the third exception in a row, it moves to another replica. Choose this only
+    /// if the service leaves nothing running when it has stopped, and closes none of its injected dependencies. A simulation with
     /// <c>Swarm</c> tests such restarts.
     /// </remarks>
     Restart = 1,
@@ -17,7 +17,8 @@ public enum OnLeaseLost
     /// this for a separate worker program: <b>a service that keeps failing ends one replica after the other, until none is left.</b> A
     /// process with a node refuses this choice. If the shutdown hangs, the process exits 30 s after the host's <c>ShutdownTimeout</c> is
     /// over. With <c>BackgroundServiceExceptionBehavior.Ignore</c>, an exception of <c>ExecuteAsync</c> is only logged: the service stays
-    /// stopped, and no other replica takes over. <c>ServicesStartConcurrently</c> and <c>StartupTimeout</c> do not apply to these services.
+    /// stopped, and no other replica takes over unless a progress timeout or a health check stops the host.
+    /// <c>ServicesStartConcurrently</c> and <c>StartupTimeout</c> do not apply to these services.
     /// </remarks>
     Exit = 2,
 }

@@ -36,7 +36,7 @@ internal abstract record RouteEffect
 }
 
 /// <summary>Decides to which nodes a client connects, and which of them gets its requests (§6.2).</summary>
-/// <remarks>It keeps a connection to every member, so that a fail-over needs no handshake.</remarks>
+/// <remarks>It keeps a connection to every member, so that a failover needs no handshake.</remarks>
 /// <param name="ProbeInterval">While the best node cannot serve, the client looks for a better one this often, at first.</param>
 internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRoute, RouteInput, RouteEffect>
 {

@@ -9,7 +9,7 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class LeaderDrain
 {
-    /// <summary>Records how long a hand-over must wait, and continues one that need not wait any more.</summary>
+    /// <summary>Records how long a handover must wait, and continues one that need not wait any more.</summary>
     public static Transition OnLeaderWorkChanged(NodeState state, TimeSpan drainTimeout)
     {
         if (state.Role is not Leader leader) return state.ToTransition();

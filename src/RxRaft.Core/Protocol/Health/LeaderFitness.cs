@@ -31,7 +31,7 @@ internal static class LeaderFitness
         return step.Then(_ => (isRepeated ? TolerateStalls(noted) : noted).ToTransition());
     }
 
-    /// <summary>Forgets a hand-over for saturation at a node that gets saturated as a follower. So its load is its own.</summary>
+    /// <summary>Forgets a handover for saturation at a node that gets saturated as a follower. So its load is its own.</summary>
     public static NodeState NoteLoad(NodeState state, ApplyStatus status) =>
         status.IsSaturated && state is { Role: not Leader, StateMachine.Load: not StateMachineLoad.Saturated }
             ? state with { Preference = state.Preference with { ToleratesLoadUntil = MonotonicTime.Zero } }

@@ -22,8 +22,7 @@ public sealed record Fault
     public string Name { get; init; }
 
     /// <summary>
-    /// Selects the processes that the fault can affect. Each incident affects one of them. By default null: the fault does not affect a
-    /// particular process.
+    /// Selects the processes that the fault can affect, one in each incident. By default null: it affects no particular process.
     /// </summary>
     public Func<SwarmProcess, bool>? Targets { get; init; }
 

@@ -260,8 +260,7 @@ public static class Faults
 
     /// <summary>The operator restarts the nodes with an imitation of a later version of RxRaft.</summary>
     /// <remarks>
-    /// A seed with a <see cref="Restore"/> or a <see cref="Clone"/> leaves this fault out, because this version cannot read the backups of
-    /// the later version.
+    /// A seed with a <see cref="Restore"/> or a <see cref="Clone"/> leaves this fault out, because this version cannot read newer backups.
     /// </remarks>
     public static Fault LibraryUpgrade { get; } =
         new("library upgrade", DeploymentFaults.UpgradeLibrary) { IsProcedure = true, Conflicts = [Restore, Clone] };

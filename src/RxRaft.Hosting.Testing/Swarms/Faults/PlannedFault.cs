@@ -88,7 +88,7 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
         }
     }
 
-    /// <summary>Ends most simulations with a fault of the application. A restart may have repaired what the earlier ones did.</summary>
+    /// <summary>Ends most simulations with a fault of the application. A restart may have repaired the damage of earlier faults.</summary>
     private static IEnumerable<PlannedFault> ChooseFinal(SeededRandom random, List<Fault> faults)
     {
         if (faults is [] || random.NextBool(0.3)) yield break;

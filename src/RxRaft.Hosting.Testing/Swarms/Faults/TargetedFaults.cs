@@ -64,7 +64,7 @@ internal sealed class TargetedFaults(SwarmRun run)
 
     private bool IsLive(WorkActivity activity) => run.Now < activity.BusyUntil + IdleTime;
 
-    /// <summary>A job has no timer between its runs. If the swarm does not go to its next run, it would count as done.</summary>
+    /// <summary>A job has no timer between occurrences. If the simulation does not go to the next one, it would count as done.</summary>
     private void ExpectJobs()
     {
         nextJobPoll = run.Now + JobPollInterval;

@@ -13,7 +13,7 @@ namespace RxRaft.Testing;
 /// <remarks>
 /// Each simulation first injects faults and checks the safety properties. Then the faults end, and the cluster must recover in time
 /// (liveness). Finally the results of all clients must be linearizable, no command may have been applied twice or in spite of a
-/// rejection, and streams of commands must have kept their order. Some runs upgrade the nodes to an imitated next version of the state
+/// rejection, and streams of commands must have kept their order. Some seeds upgrade the nodes to an imitated next version of the state
 /// machine. A simulation uses one thread and is independent of others, so several can run in parallel.
 /// </remarks>
 internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
@@ -79,7 +79,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
             | preferenceCheck.Failure);
     }
 
-    /// <summary>Reduces a failing run to a short schedule of events that fails in the same way.</summary>
+    /// <summary>Reduces a failing simulation to a short schedule of events that fails in the same way.</summary>
     /// <param name="seed">The seed of the simulation.</param>
     /// <returns>The short schedule; none if the simulation passes, or if its recorded events do not reproduce the failure.</returns>
     public Option<ShrinkResult> Shrink(ulong seed)

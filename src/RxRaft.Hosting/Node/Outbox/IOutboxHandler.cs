@@ -4,7 +4,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Hosting;
 
 /// <summary>Performs the side effects in a transactional <see cref="Outbox{T}"/>. Add it with <c>AddOutbox</c>.</summary>
-/// <typeparam name="T">Describes the work, for example a mail.</typeparam>
+/// <typeparam name="T">Describes the work, for example an email.</typeparam>
 public interface IOutboxHandler<T>
 {
     /// <summary>Handles one item. If the call returns, the item is removed. If it throws, it is repeated after a backoff.</summary>
@@ -18,7 +18,7 @@ public interface IOutboxHandler<T>
     /// cancellation does not count as a success: the item is attempted again.
     /// </param>
     /// <remarks>
-    /// Called only while the node holds the leader's lease, outside the thread pool, so it may block, except after
+    /// Called only while the node holds the leader's lease. The handler runs outside the thread pool, so it may block, except after
     /// <c>ConfigureAwait(false)</c>. Each call has a new scope of services. Up to <see cref="OutboxOptions.Concurrency"/> calls run at the
     /// same time. To give up an item that can never succeed, return before the token is cancelled. A call that ignores its token counts
     /// against the limit until it returns, and this node does not attempt that item or its group meanwhile. Until the handler returns, the

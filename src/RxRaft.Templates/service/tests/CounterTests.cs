@@ -43,7 +43,7 @@ public sealed class CounterTests(ITestOutputHelper output)
     [Fact]
     public void Releases_stay_compatible()
     {
-        // Later releases are checked only against these commands, so include large, unusual and refused ones.
+        // Later releases are checked only against these commands, so include large, refused and barely accepted ones.
         var workload = new Workload<CounterState>(new CounterStateMachine(), (random, _, _) => new Increment($"page{random.NextInt(3)}"));
         var untested = UpgradeTest.Run(workload).UntestedCommands;
         Assert.True(untested.Count == 0, $"Let the workload generate {string.Join(" and ", untested)}, and record the level again");

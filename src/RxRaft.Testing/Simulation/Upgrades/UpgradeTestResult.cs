@@ -17,8 +17,8 @@ public sealed record UpgradeTestResult<TState>
 
     /// <summary>
     /// The number of replayed commands that were compared with the earlier release. All commands of a recording are compared, but the
-    /// commands of a backup are compared only up to the node's last digest of the state. If it is 0, the test could not have found a
-    /// changed rule.
+    /// commands of a backup are compared only up to the node's last digest of the state. If this number is 0, the test could not have found
+    /// a change in any rule of the state machine.
     /// </summary>
     public required int CheckedCommandCount { get; init; }
 

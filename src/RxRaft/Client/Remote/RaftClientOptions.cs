@@ -38,8 +38,8 @@ public sealed record RaftClientOptions
 
     /// <summary>
     /// A connection on which nothing arrives for this time after a request or a ping is replaced. An idle client pings the leader after
-    /// at most twice this time. A change feed moves to another node when <c>CaughtUp</c> is late by this time. 100 ms to 1 min. Default: 2
-    /// s.
+    /// at most twice this time. A change feed moves to another node when <c>CaughtUp</c> is late by this time. 100 ms to 1 min.
+    /// Default: 2 s.
     /// </summary>
     public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromSeconds(2);
 

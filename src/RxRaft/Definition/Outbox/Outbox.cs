@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
-/// <summary>A transactional outbox: side effects, such as mails, that wait in a state until the leader performs them. Immutable.</summary>
+/// <summary>A transactional outbox: side effects, such as emails, that wait in a state until the leader performs them. Immutable.</summary>
 /// <typeparam name="T">Describes the work. It must be immutable, like the rest of the state.</typeparam>
 /// <remarks>
 /// <c>Apply</c> adds an item together with the change that causes it, so no failure can separate the two. <c>AddOutbox</c> of

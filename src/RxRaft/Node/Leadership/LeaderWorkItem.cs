@@ -73,8 +73,7 @@ internal sealed class LeaderWorkItem
     }
 
     /// <summary>
-    /// Cancels the current execution. When it has returned, <see cref="Completion"/> completes, or fails with the first error if there is
-    /// one.
+    /// Cancels the current execution. When it has returned, <see cref="Completion"/> completes, or fails with the first error, if any.
     /// </summary>
     public void Stop(Exception? error)
     {

@@ -53,8 +53,7 @@ public class WorkContext
     /// <remarks>
     /// Progress ends a streak of failures with its backoff and its alarm, and restarts the progress timeout. Once work has called this,
     /// merely running for a long time at the same owner no longer counts as progress. A job succeeds only by completing, so there the call
-    /// only restarts the timeout. In the handler of an outbox it has no effect. Later calls in the same execution cost at most a reading of
-    /// the clock.
+    /// only restarts the timeout. In the handler of an outbox it has no effect. Later calls in an execution at most read the clock.
     /// </remarks>
     public void ReportProgress()
     {

@@ -18,5 +18,5 @@ internal static class FeedAdmission
     }
 
     private static RaftRequestException CreateRefusal(string reason) =>
-        new(new RequestOutcome.Rejected(RejectionCause.TooManySubscribers, $"the change feed rejects subscribers, because {reason}"));
+        new(new RequestOutcome.Rejected(RejectionCause.TooManySubscribers, $"the change feed rejects new subscribers, because {reason}"));
 }

@@ -4,8 +4,7 @@ namespace RxRaft;
 /// <remarks>
 /// The applied commands are always the first ones of the stream, without a gap: at least <see cref="AppliedCount"/>, and at most
 /// <see cref="UncertainCount"/> more. No later command was applied, and none ever will be. For a named stream, both numbers
-/// count only the commands of this attempt. An exception of the source is passed on unchanged, unless it would wrongly say that a retry is
-/// safe.
+/// refer only to this attempt. An exception of the source is passed on unchanged, unless it would wrongly say that a retry is safe.
 /// </remarks>
 public sealed class CommandStreamException : RaftException
 {
