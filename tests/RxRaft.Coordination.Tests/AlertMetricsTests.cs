@@ -10,6 +10,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>What alerts rely on: a counter has a 0 before its first event, and a sum over all processes has each event once.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class AlertMetricsTests : JobScenario
 {
     private const string Occurrences = "rxraft.jobs.occurrences";

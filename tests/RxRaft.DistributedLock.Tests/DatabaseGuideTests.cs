@@ -12,6 +12,7 @@ using RxRaft.EntityFrameworkCore;
 namespace RxRaft.DistributedLock;
 
 /// <summary>The examples of guides/databases.md, with EF Core and SQLite in virtual time.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class DatabaseGuideTests
 {
     private readonly IConfiguration section = new ConfigurationBuilder().Build();

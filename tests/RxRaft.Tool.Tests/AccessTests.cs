@@ -12,6 +12,7 @@ using RxRaft.Transport;
 namespace RxRaft.Tool;
 
 /// <summary>One node with real certificates: ada is an operator, shop has some permissions, and guest is not listed.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class AccessTests : IAsyncLifetime
 {
     private readonly HostCluster hosts = new(count: 1) { Options = { ["Cluster"] = "flags" } };

@@ -13,6 +13,7 @@ namespace RxRaft.Coordination;
 [Trait(Category.Name, Category.Integration)]
 public sealed class WorkerAtNodeTests() : WorkerTests(isRemote: false);
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class WorkerAtClientTests() : WorkerTests(isRemote: true);
 
 /// <summary>A worker at a follower or at a client, beside another one at a client. Leases last for 4 s.</summary>

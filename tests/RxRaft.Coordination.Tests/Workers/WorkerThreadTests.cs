@@ -11,6 +11,7 @@ using static RxRaft.TestSupport.Waits;
 namespace RxRaft.Coordination;
 
 /// <summary>Real hosts, for the rules about threads. No lease expires here, however slow the machine is.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class WorkerThreadTests : IAsyncLifetime
 {
     private readonly HostCluster hosts = new(count: 1, AddWorkers) { IsDurable = true };

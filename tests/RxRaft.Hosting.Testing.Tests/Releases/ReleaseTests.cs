@@ -19,7 +19,9 @@ public sealed class ReleaseTests : IDisposable
 
     private readonly DirectoryInfo recordings = Directory.CreateTempSubdirectory("rxraft-releases-");
 
-    public static TheoryData<string> AllChanges => [.. Changes.Keys];
+    public static TheoryData<string> SampleOfChanges => [.. Sample];
+
+    public static TheoryData<string> OtherChanges => [.. Changes.Keys.Except(Sample)];
 
     public static TheoryData<string, bool> SampleOfRollouts => WithAndWithoutLevel(Sample);
 
@@ -48,7 +50,7 @@ public sealed class ReleaseTests : IDisposable
     public void Every_other_change_does_so_too(string name, bool hasLevel) =>
         Change_works_with_its_level_and_is_harmless_or_refused_without(name, hasLevel);
 
-    [Theory, MemberData(nameof(AllChanges))]
+    [Theory, MemberData(nameof(SampleOfChanges))]
     public void Upgrade_test_finds_a_missing_level_and_accepts_the_corrected_release(string name)
     {
         var change = Changes[name];
@@ -58,6 +60,10 @@ public sealed class ReleaseTests : IDisposable
         else Assert.Throws<PropertyViolationException>(() => change.WithoutLevel.RunUpgradeTest(recordings.FullName));
         change.WithLevel.RunUpgradeTest(recordings.FullName);
     }
+
+    [Theory, MemberData(nameof(OtherChanges)), Trait(Category.Name, Category.Slow)]
+    public void Upgrade_test_does_so_for_every_other_change(string name) =>
+        Upgrade_test_finds_a_missing_level_and_accepts_the_corrected_release(name);
 
     /// <summary>Otherwise a rollout would pass without ever using the new feature.</summary>
     [Fact]

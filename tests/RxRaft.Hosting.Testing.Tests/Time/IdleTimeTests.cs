@@ -13,6 +13,7 @@ using static RxRaft.TestSupport.ServiceCluster;
 namespace RxRaft.Hosting.Time;
 
 /// <summary>Days pass at once for the services of an idle cluster, on all their clocks.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class IdleTimeTests : IDisposable
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1), Day = TimeSpan.FromDays(1);

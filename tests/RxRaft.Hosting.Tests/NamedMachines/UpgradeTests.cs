@@ -8,6 +8,7 @@ using NamesClient = RxRaft.TestSupport.PlainClient<string, string, int>;
 namespace RxRaft.Hosting.NamedMachines;
 
 /// <summary>Upgrades as an operator sees them. Level 2 turns names into lower case, and throws if two of them become equal.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class UpgradeTests : IDisposable
 {
     private readonly VirtualCluster test = new(Release(level: 1));

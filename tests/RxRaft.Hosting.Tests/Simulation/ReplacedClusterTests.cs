@@ -8,6 +8,7 @@ using RxRaft.Testing;
 namespace RxRaft.Hosting.Simulation;
 
 /// <summary>A client keeps running while another cluster takes the addresses of its own.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class ReplacedClusterTests : IDisposable
 {
     private readonly ClientCluster test = new();

@@ -61,6 +61,7 @@ public sealed class WhileLeaderTests : WorkContract
         services.GetNode().WhileLeader(_ => Observe(services)).ForEachAsync(_ => { }, end);
 }
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class WhileOwnerTests : WorkContract
 {
     [Fact]

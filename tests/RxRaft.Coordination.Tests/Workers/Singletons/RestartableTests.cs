@@ -9,6 +9,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>A hosted service with <see cref="OnLeaseLost.Restart"/> has a new instance for each run, in one process at a time.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class RestartableTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
