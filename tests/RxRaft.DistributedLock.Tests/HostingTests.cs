@@ -23,6 +23,7 @@ public sealed class HostingTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Integration)]
     public async Task Holder_and_waiter_outside_the_group_outlive_a_restart_of_each_voter()
     {
         await using var hosts = new LockHosts(voters: 3);

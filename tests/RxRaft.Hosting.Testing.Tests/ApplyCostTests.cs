@@ -8,6 +8,7 @@ namespace RxRaft.Hosting.Simulation;
 public sealed class ApplyCostTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Commands_of_one_batch_take_their_time_one_after_another_and_are_no_stall()
     {
         using var services = new ServiceCluster(nodes: 1).Run(seconds: 1);

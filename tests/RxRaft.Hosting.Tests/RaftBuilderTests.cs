@@ -10,6 +10,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.Hosting;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class RaftBuilderTests
 {
     private readonly List<string> events = [];

@@ -6,6 +6,7 @@ using RxRaft.Storage;
 
 namespace RxRaft.Orleans;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class ConfigurationTests : IAsyncLifetime
 {
     private readonly LocalCluster cluster = new();

@@ -13,7 +13,7 @@ public static class Category
     public const string Slow = "Slow";
 
     /// <summary>
-    /// A class whose tests each run whole hosts or real sockets, for up to a few seconds. Each feature keeps a class without this mark.
+    /// A test or a class of tests that run whole hosts or real sockets, for up to a few seconds. Each feature keeps a class without it.
     /// Unlike <see cref="Slow"/> tests, these also run on the other platforms and in the mutation tests.
     /// </summary>
     public const string Integration = "Integration";

@@ -64,6 +64,7 @@ public sealed class CommandLineTests(SingleReplica fixture) : IClassFixture<Sing
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Integration)]
     public async Task Bootstrap_starts_a_cluster_without_a_missing_node()
     {
         await using var two = new Replicas();

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Options;
 namespace RxRaft.Coordination;
 
 /// <summary>Values that some options reject. Unless a test says otherwise, only clients have those options.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class InvalidSettingTests : IDisposable
 {
     private const string MaxItems = "Limits:MaxItems", Typo = "1,000";

@@ -10,6 +10,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>Stored values that the options of clients reject. The nodes do not have those options.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class RejectedChangeTests : IDisposable
 {
     private const string MaxItems = "Limits:MaxItems", MaxPrice = "Limits:MaxPrice", Typo = "1,000";

@@ -12,6 +12,7 @@ using static RxRaft.Hosting.Swarms.CounterSwarm;
 namespace RxRaft.Hosting.Swarms;
 
 /// <summary>Each rule of the checkers can fail.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class CheckerTests
 {
     private static readonly Fault Leak = MakeLasting(new("leak", _ => { }));

@@ -85,6 +85,7 @@ public sealed class BareClusterTimeTests
 
     /// <remarks>Real nodes lose it too, because their leader records the time only while a timer waits.</remarks>
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Restart_of_all_nodes_loses_the_idle_time_if_no_timer_waits()
     {
         using var cluster = Start();
@@ -141,6 +142,7 @@ public sealed class BareClusterTimeTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Journal_of_a_run_with_skips_replays()
     {
         var directory = Directory.CreateTempSubdirectory("journal-");

@@ -4,6 +4,7 @@ namespace RxRaft.Samples;
 public sealed class ScenarioRealTimeTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Integration)]
     public void Scenario_runs_in_real_time_if_there_is_no_terminal()
     {
         var run = ProgramRun.Execute();

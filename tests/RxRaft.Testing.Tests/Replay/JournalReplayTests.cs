@@ -42,6 +42,7 @@ public sealed class JournalReplayTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Integration)]
     public async Task Nodes_with_a_TCP_network_are_replayed()
     {
         var cluster = ClusterConfiguration.Of(1, 2, 3);

@@ -41,6 +41,7 @@ public sealed class JournalReaderTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Any_flipped_bit_is_reported_with_its_file_and_offset()
     {
         var bytes = RecordShortRun();

@@ -16,6 +16,7 @@ public sealed class CertsCommandTests : IAsyncLifetime
     public async ValueTask DisposeAsync() => await replicas.DisposeAsync();
 
     [Fact]
+    [Trait(Category.Name, Category.Integration)]
     public async Task Cluster_runs_with_the_printed_settings_and_is_renewed_without_an_election()
     {
         foreach (var id in replicas.Ids)

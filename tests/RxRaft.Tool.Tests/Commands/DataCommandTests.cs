@@ -11,6 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RxRaft.Tool;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class DataCommandTests(DataCommandTests.Service service) : IClassFixture<DataCommandTests.Service>
 {
     [Fact]

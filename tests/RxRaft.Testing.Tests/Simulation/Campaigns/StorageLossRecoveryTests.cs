@@ -6,6 +6,7 @@ namespace RxRaft.Tests;
 public sealed class StorageLossRecoveryTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Node_with_a_lost_disk_is_excluded_and_added_again()
     {
         var seeds = Enumerable.Range(1, 200).Select(seed => (ulong)seed)

@@ -69,6 +69,7 @@ public sealed class IdleClientTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Command_that_may_have_been_applied_is_not_repeated_after_its_session_has_expired()
     {
         cluster.Await(Deposit(follower, 1));

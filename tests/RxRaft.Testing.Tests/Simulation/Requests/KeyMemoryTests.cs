@@ -49,6 +49,7 @@ public sealed class KeyMemoryTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Idle_cluster_takes_many_small_keys_after_the_large_ones_have_expired()
     {
         Assert.Equal(10, Enumerable.Range(0, 12).Count(IsAccepted));

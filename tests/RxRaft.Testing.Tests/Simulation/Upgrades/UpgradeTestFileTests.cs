@@ -98,6 +98,7 @@ public sealed class UpgradeTestFileTests : RecordingTestBase
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void File_does_not_depend_on_the_order_of_hash_collections()
     {
         var texts = Enumerable.Range(1, 2).Select(seed =>
