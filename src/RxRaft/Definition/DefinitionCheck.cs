@@ -41,7 +41,7 @@ internal sealed class DefinitionCheck(NodeId node, IReadOnlyList<HandledOutbox>?
     {
         if (machine is null) return "A state machine is null";
 
-        var (type, name) = (machine.GetType().Name, machine.Name);
+        var (type, name) = (machine.ApplicationType.Name, machine.Name);
         if (name is null || !StateMachineLevel.IsValidName(name))
             return TextFormat.Invariant(
                 $"{type} has the name '{name}': use 1 to {StateMachineLevel.MaxNameLength} of the characters a-z, 0-9 and '-'");

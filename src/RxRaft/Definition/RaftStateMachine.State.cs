@@ -73,6 +73,10 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// <summary>The state machine of the application, without the checks and simulated faults around it.</summary>
     internal virtual RaftStateMachine<TState> Unwrapped => this;
 
+    internal sealed override Type ApplicationType => Unwrapped.GetType();
+
+    Type IStateMachine<TState>.ApplicationType => ApplicationType;
+
     StateMachineContract IStateMachine<TState>.Contract => Contract;
 
     CommandTable<TState> IStateMachine<TState>.Commands => commands;

@@ -74,6 +74,9 @@ public abstract class RaftStateMachine
 
     internal abstract Type StateType { get; }
 
+    /// <inheritdoc cref="IStateMachine{TState}.ApplicationType"/>
+    internal abstract Type ApplicationType { get; }
+
     internal abstract StateMachineContract Contract { get; }
 
     /// <summary>The name in the protocol, where that of the main state machine is empty.</summary>

@@ -27,7 +27,7 @@ internal static class StateMachineValidation
         catch (TypeNotKeptException failure)
         {
             throw new ArgumentException(
-                $"{stateMachine.GetClassName()} cannot be checked. {failure.Message}", nameof(stateMachine), failure);
+                $"{stateMachine.ApplicationType.Name} cannot be checked. {failure.Message}", nameof(stateMachine), failure);
         }
     }
 
@@ -46,7 +46,8 @@ internal static class StateMachineValidation
 
         var rest = problems.Length > MaxNamedMembers ? $"; and {problems.Length - MaxNamedMembers} more" : "";
         throw new ArgumentException(
-            $"{stateMachine.GetClassName()} uses mutable types, but snapshots, timers and readers still need the old state after Apply. "
+            $"{stateMachine.ApplicationType.Name} uses mutable types, "
+                + "but snapshots, timers and readers still need the old state after Apply. "
                 + $"{string.Join("; ", problems.Take(MaxNamedMembers))}{rest}. If your code copies each object before it changes it, "
                 + $"add this to the state machine instead: public override bool {nameof(stateMachine.AllowsMutableTypes)} => true;",
             nameof(stateMachine));
@@ -67,7 +68,7 @@ internal static class StateMachineValidation
     /// <exception cref="ArgumentException">Data would be lost; the message names the members.</exception>
     public static void RequireSerializableState<TState>(this IStateMachine<TState> stateMachine)
     {
-        var application = StateMachineOptions.FindAssemblies(stateMachine.GetType(), typeof(TState));
+        var application = StateMachineOptions.FindAssemblies(stateMachine.ApplicationType, typeof(TState));
         IEnumerable<string> FindProblems<T>(ISerializer<T> serializer, string noun, bool isSeenByApply) =>
             from one in (serializer as StoredNameSerializer<TState, T>)?.Contents ?? []
             where one.Content.JsonOptions is not null
@@ -85,7 +86,7 @@ internal static class StateMachineValidation
         ];
         if (problems.Length > 0)
             throw new ArgumentException(
-                $"{stateMachine.GetClassName()} cannot be replicated as JSON: {JsonContractCheck.Describe(problems)}",
+                $"{stateMachine.ApplicationType.Name} cannot be replicated as JSON: {JsonContractCheck.Describe(problems)}",
                 nameof(stateMachine));
 
         try
@@ -152,14 +153,10 @@ internal static class StateMachineValidation
         var ofCommands = machine.Commands.Kinds.SelectMany(kind => new[] { kind.Type, kind.ResultType });
         Type[] roots = [typeof(TState), compared, .. ofCommands];
         var types = roots.SelectMany(SchemaDigest.FindTypes).ToList();
-        if (ImplicitTypeClasses.FindProblems(types, machine.GetType().Assembly).FirstOrDefault() is { } problem)
+        if (ImplicitTypeClasses.FindProblems(types, machine.ApplicationType.Assembly).FirstOrDefault() is { } problem)
             throw new ArgumentException(problem);
 
         var members = types.SelectMany(type => ValueShape.For(type).Members);
         foreach (var member in members) _ = ValueShape.For(member.Type);        // the schema ends at the structs of a library
     }
-
-    /// <summary>Returns the name of the application's class, even if a check or a simulated fault wraps the state machine.</summary>
-    private static string GetClassName<TState>(this IStateMachine<TState> stateMachine) =>
-        (stateMachine is RaftStateMachine<TState> wrapper ? wrapper.Unwrapped : stateMachine).GetType().Name;
 }

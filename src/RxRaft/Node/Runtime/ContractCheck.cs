@@ -27,7 +27,7 @@ internal sealed class ContractCheck(RaftNodeOptions options)
         if (recorded is not { FeatureLevel: var level } || level < machine.MinFeatureLevel || level > machine.MaxFeatureLevel) return;
         if (machine.Contract.DescribeDifferences(recorded.Json, level) is not { } differences) return;
 
-        var name = TypeNotKeptException.FormatName(machine.GetType());
+        var name = TypeNotKeptException.FormatName(machine.ApplicationType);
         if (acceptsAll)
         {
             (options.Host?.LogMissingCheck ?? Console.Error.WriteLine)(

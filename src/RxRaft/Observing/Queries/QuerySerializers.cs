@@ -11,7 +11,7 @@ internal sealed class QuerySerializers(ISerializerSource source, Assembly[] appl
     private readonly ConcurrentDictionary<Type, object> byType = new();
 
     public static QuerySerializers Of<TState>(IStateMachine<TState> machine) =>
-        new(machine, StateMachineOptions.FindAssemblies(machine.GetType(), typeof(TState)));
+        new(machine, StateMachineOptions.FindAssemblies(machine.ApplicationType, typeof(TState)));
 
     /// <inheritdoc cref="Get"/>
     public ISerializer<TArgument> ForArgument<TState, TArgument, TResult>(RaftQuery<TState, TArgument, TResult> query) =>

@@ -8,6 +8,9 @@ internal interface IStateMachine<TState> : IStateMachine<TState, ICommand<TState
 {
     CommandTable<TState> Commands { get; }
 
+    /// <summary>The class that the application wrote, even if a check or a simulated fault wraps the state machine.</summary>
+    Type ApplicationType { get; }
+
     bool AllowsMutableTypes { get; }
 
     int MinClientFeatureLevel { get; }

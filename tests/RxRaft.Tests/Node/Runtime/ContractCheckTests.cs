@@ -27,6 +27,10 @@ public sealed class ContractCheckTests
     }
 
     [Fact]
+    public void Error_names_the_class_of_the_application_within_a_wrapper() =>
+        Assert.Contains("types of DelegateStateMachine", GetRefusal(new VerifiedCommands<Noted>(WithoutLevel)), StringComparison.Ordinal);
+
+    [Fact]
     public void Code_of_the_error_accepts_the_difference_and_the_cluster_records_it()
     {
         cluster.AcceptContract = GetCode(WithoutLevel);
