@@ -12,6 +12,7 @@ public sealed class PublishedSite : IAsyncLifetime
 {
     private static readonly string[] BrowserNames = ["chromium", "google-chrome", "chromium-browser"];
     private static readonly string Manual = Path.Combine(SourceTree.Root, "artifacts", "site");
+    private static readonly string? Published = Environment.GetEnvironmentVariable("RXRAFT_SITE");
 
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-browser-");
     private WebApplication? server;
@@ -21,10 +22,11 @@ public sealed class PublishedSite : IAsyncLifetime
 
     public string Url => server!.Urls.Single() + "/playground/";
 
-    /// <summary>Returns the address of the manual in <c>artifacts/site</c>, and builds the manual if it is missing.</summary>
+    /// <summary>Returns the address of the manual in <c>artifacts/site</c>. Builds it, unless a published site is named.</summary>
     public async Task<string> GetManualUrlAsync()
     {
-        if (!Directory.Exists(Manual)) await Programs.Create(Path.Combine(SourceTree.Root, ".ci/site"), "--without-playground").RunAsync();
+        if (Published is null || !Directory.Exists(Manual))
+            await Programs.Create(Path.Combine(SourceTree.Root, ".ci/site"), "--without-playground").RunAsync();
         return server!.Urls.Single() + "/manual/";
     }
 
@@ -35,7 +37,7 @@ public sealed class PublishedSite : IAsyncLifetime
         playwright = await Playwright.CreateAsync();
         Browser = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = FindChromium() });
 
-        var root = Environment.GetEnvironmentVariable("RXRAFT_SITE") ?? await PublishAsync();
+        var root = Published ?? await PublishAsync();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         server = builder.Build();
