@@ -19,7 +19,7 @@ public sealed class ReplacedGroupTests : IAsyncLifetime
         await Restart(() => hosts.CopyDirectory(S1, "copy"));
     }
 
-    public async ValueTask DisposeAsync() => await hosts.DisposeAsync();
+    public ValueTask DisposeAsync() => hosts.DisposeAsync();
 
     [Fact]
     public async Task Holder_loses_its_lock_in_a_loss_of_data_and_the_waiter_gets_a_higher_token()

@@ -7,13 +7,11 @@ using RxRaft.Storage;
 namespace RxRaft.Orleans;
 
 [Trait(Category.Name, Category.Integration)]
-public sealed class ConfigurationTests : IAsyncLifetime
+public sealed class ConfigurationTests : IAsyncDisposable
 {
     private readonly LocalCluster cluster = new();
 
-    public ValueTask InitializeAsync() => default;
-
-    public async ValueTask DisposeAsync() => await cluster.DisposeAsync();
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
 
     [Theory]
     [InlineData("RequestTimeout has no limit", "RequestTimeout=-00:00:00.001")]

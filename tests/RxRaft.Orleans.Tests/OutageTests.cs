@@ -7,15 +7,13 @@ namespace RxRaft.Orleans;
 
 /// <summary>What a silo does while its cluster is away, and when it comes back with less data.</summary>
 [Trait(Category.Name, Category.Slow)]
-public sealed class OutageTests : IAsyncLifetime
+public sealed class OutageTests : IAsyncDisposable
 {
     private static readonly string[] ShortRequests = ["RequestTimeout=00:00:01"];
 
     private readonly LocalCluster cluster = new();
 
-    public ValueTask InitializeAsync() => default;
-
-    public async ValueTask DisposeAsync() => await cluster.DisposeAsync();
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
 
     [Fact]
     public async Task Silo_and_client_that_start_before_the_voter_wait_and_say_so()

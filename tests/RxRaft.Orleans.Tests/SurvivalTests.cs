@@ -2,12 +2,10 @@ namespace RxRaft.Orleans;
 
 /// <summary>Silos are processes here. After each fault no grain is active twice, no increment is lost, and all reminders fire.</summary>
 [Trait(Category.Name, Category.Slow)]
-public sealed class SurvivalTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class SurvivalTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private SiloCluster cluster = null!;
     private CounterLoad? load;
-
-    public ValueTask InitializeAsync() => default;
 
     public async ValueTask DisposeAsync()
     {

@@ -28,7 +28,7 @@ public sealed class AccessTests : IAsyncLifetime
     public async ValueTask InitializeAsync() => (await ToolRun.Run(
         "certs", "--cluster", "flags", "--node-ids", "2,1", "--shared", "--clients", "ada,shop,guest", "--out", GetPath(""))).Succeeds();
 
-    public async ValueTask DisposeAsync() => await hosts.DisposeAsync();
+    public ValueTask DisposeAsync() => hosts.DisposeAsync();
 
     [Fact]
     public async Task Client_can_do_only_what_its_permissions_allow()

@@ -35,7 +35,7 @@ public sealed class SeveralAddressesTests(SingleReplica fixture) : IClassFixture
         await app.StartAsync();
     }
 
-    public async ValueTask DisposeAsync() => await app.DisposeAsync();
+    public ValueTask DisposeAsync() => app.DisposeAsync();
 
     [Fact]
     public async Task Status_without_a_leader_shows_every_node_and_begins_with_the_latest_log()

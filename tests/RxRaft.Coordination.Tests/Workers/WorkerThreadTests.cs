@@ -18,7 +18,7 @@ public sealed class WorkerThreadTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync() => await hosts.StartAll();
 
-    public async ValueTask DisposeAsync() => await hosts.DisposeAsync();
+    public ValueTask DisposeAsync() => hosts.DisposeAsync();
 
     [Fact]
     public async Task Work_that_blocks_its_thread_delays_neither_other_partitions_nor_a_hand_over()

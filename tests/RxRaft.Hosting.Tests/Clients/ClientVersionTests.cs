@@ -10,7 +10,7 @@ namespace RxRaft.Client;
 
 /// <summary>Clients that are older or newer than the nodes.</summary>
 [Trait(Category.Name, Category.Integration)]
-public sealed class ClientVersionTests : IAsyncLifetime
+public sealed class ClientVersionTests : IAsyncDisposable
 {
     private static readonly NodeId S1 = new(1);
 
@@ -19,9 +19,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
 
     public ClientVersionTests() => cluster = new(1) { ConfigureNode = settings => settings with { HoldUpgrades = holdsUpgrades } };
 
-    public ValueTask InitializeAsync() => default;
-
-    public async ValueTask DisposeAsync() => await cluster.DisposeAsync();
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
 
     [Theory]
     [InlineData(false)]

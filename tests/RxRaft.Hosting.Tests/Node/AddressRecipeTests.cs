@@ -6,7 +6,7 @@ namespace RxRaft.Hosting;
 
 /// <summary>The recipes of the manual for adding, moving and replacing nodes, over TCP. Old nodes keep their first Peers.</summary>
 [Trait(Category.Name, Category.Slow)]
-public sealed class AddressRecipeTests : IAsyncLifetime
+public sealed class AddressRecipeTests : IAsyncDisposable
 {
     // Each start names its own peers.
     private readonly DurableHosts hosts = new(snapshotEntries: 10, count: 0)
@@ -134,9 +134,7 @@ public sealed class AddressRecipeTests : IAsyncLifetime
         Assert.Equal(new RequestOutcome.Rejected(RejectionCause.InvalidRequest, expected), outcome);
     }
 
-    public ValueTask InitializeAsync() => default;
-
-    public async ValueTask DisposeAsync() => await hosts.DisposeAsync();
+    public ValueTask DisposeAsync() => hosts.DisposeAsync();
 
     private static string CreateAddress() => $"{FreePorts.GetEndPoint()}";
 

@@ -13,15 +13,13 @@ using static RxRaft.TestSupport.HostCluster;
 namespace RxRaft.Hosting;
 
 /// <summary>What an application injects can be used before its host has started the node.</summary>
-public sealed class EarlyUseTests : IAsyncLifetime
+public sealed class EarlyUseTests : IAsyncDisposable
 {
     private static readonly Counter Counter = new();
 
     private readonly HostCluster hosts = Create(1, (builder, section) => builder.Services.AddRaft(section).AddStateMachine(Counter));
 
     private IRaftNode Node => hosts.GetService<IRaftNode>();
-
-    public ValueTask InitializeAsync() => default;
 
     public ValueTask DisposeAsync() => hosts.DisposeAsync();
 

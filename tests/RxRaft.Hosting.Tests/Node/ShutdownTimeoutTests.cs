@@ -8,12 +8,10 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RxRaft.Hosting;
 
 /// <summary>A host stops within its shutdown timeout, even if its state machine hangs.</summary>
-public sealed class ShutdownTimeoutTests : IAsyncLifetime
+public sealed class ShutdownTimeoutTests : IAsyncDisposable
 {
     private readonly string dataDirectory = Directory.CreateTempSubdirectory("rxraft-hosting-").FullName;
     private readonly HangingStateMachine stateMachine = new();
-
-    public ValueTask InitializeAsync() => default;
 
     /// <summary>Lets the state machine continue, and waits until the abandoned node has released its storage.</summary>
     public async ValueTask DisposeAsync()

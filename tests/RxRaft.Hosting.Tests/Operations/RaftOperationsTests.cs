@@ -20,7 +20,7 @@ public sealed class RaftOperationsTests : IAsyncLifetime
         follower = hosts.Ids.First(id => id != leader);
     }
 
-    public async ValueTask DisposeAsync() => await hosts.DisposeAsync();
+    public ValueTask DisposeAsync() => hosts.DisposeAsync();
 
     [Fact]
     public async Task Leader_executes_only_requests_of_members_for_its_own_term()

@@ -128,5 +128,5 @@ public sealed class SharedSilo : IAsyncLifetime
     public async ValueTask InitializeAsync() =>
         Host = await cluster.StartSiloAsync("voter", configure: silo => silo.AddRaftGrainStorage("other"));
 
-    public async ValueTask DisposeAsync() => await cluster.DisposeAsync();
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
 }

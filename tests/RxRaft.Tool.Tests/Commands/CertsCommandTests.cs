@@ -7,13 +7,11 @@ using RxRaft.Transport;
 namespace RxRaft.Tool;
 
 [Collection(MetricsCollection.Name)]
-public sealed class CertsCommandTests : IAsyncLifetime
+public sealed class CertsCommandTests : IAsyncDisposable
 {
     private readonly Replicas replicas = new();
 
-    public ValueTask InitializeAsync() => default;
-
-    public async ValueTask DisposeAsync() => await replicas.DisposeAsync();
+    public ValueTask DisposeAsync() => replicas.DisposeAsync();
 
     [Fact]
     [Trait(Category.Name, Category.Integration)]

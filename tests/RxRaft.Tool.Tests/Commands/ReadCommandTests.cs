@@ -13,13 +13,11 @@ using Microsoft.Extensions.Logging;
 namespace RxRaft.Tool;
 
 /// <summary>The commands <c>rxraft query</c> and <c>rxraft feed</c>.</summary>
-public sealed class ReadCommandTests : IAsyncLifetime
+public sealed class ReadCommandTests : IAsyncDisposable
 {
     private Shops Cluster { get; set; } = null!;
 
-    public ValueTask InitializeAsync() => default;
-
-    public async ValueTask DisposeAsync() => await Cluster.DisposeAsync();
+    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
 
     [Fact]
     public async Task Query_takes_a_text_a_number_or_JSON()

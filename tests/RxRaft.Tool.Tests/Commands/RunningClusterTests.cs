@@ -13,7 +13,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync() => await replicas.StartAll();
 
-    public async ValueTask DisposeAsync() => await replicas.DisposeAsync();
+    public ValueTask DisposeAsync() => replicas.DisposeAsync();
 
     [Fact]
     public async Task Status_at_a_follower_shows_the_lag_and_silence_of_a_dead_member()

@@ -12,5 +12,5 @@ public sealed class SingleReplica : IAsyncLifetime
         await Replicas.SetFlag(S1, "b");
     }
 
-    public async ValueTask DisposeAsync() => await Replicas.DisposeAsync();
+    public ValueTask DisposeAsync() => Replicas.DisposeAsync();
 }

@@ -9,7 +9,7 @@ using Microsoft.Reactive.Testing;
 namespace RxRaft.Tests;
 
 /// <summary>Where each piece of work runs, and what happens if it takes long. The threads are real, the stall checks virtual.</summary>
-public sealed class ThreadPolicyTests : IAsyncLifetime
+public sealed class ThreadPolicyTests : IAsyncDisposable
 {
     private const string Reader = "reader", StateMachineThread = "raft S1 state machine", ContinuationThread = "raft S1 continuations";
     private const string ReplyThread = "raft S1 replies";
@@ -29,8 +29,6 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
             .Subscribe(input => steps.Enqueue((input, Thread.CurrentThread.Name)));
         policy.InputQueue.Open();
     }
-
-    public ValueTask InitializeAsync() => default;
 
     public async ValueTask DisposeAsync() => await policy.StopAsync().WaitAsync(Timeout);
 
