@@ -30,7 +30,7 @@ public sealed class NullStateTests
             alarm => alarm.Message.Contains("UpgradeState has returned a null state", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, Trait(Category.Name, Category.Integration)]
     public void State_may_begin_as_null_also_in_a_swarm() =>
         Swarm.Run(seed: 1, swarm => swarm.WithWorkload(new Workload<string>(new Desk(null!), (_, number, _) => new Take($"{number}"))));
 

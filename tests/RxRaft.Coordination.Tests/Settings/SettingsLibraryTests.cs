@@ -15,6 +15,7 @@ using Serilog.Events;
 namespace RxRaft.Coordination;
 
 /// <summary>What guides/settings.md says about the libraries that people configure with settings.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class SettingsLibraryTests : IDisposable
 {
     private readonly SettingsCluster cluster = new();

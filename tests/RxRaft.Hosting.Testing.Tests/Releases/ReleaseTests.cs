@@ -6,6 +6,7 @@ using RxRaft.Testing;
 namespace RxRaft.Hosting.Releases;
 
 /// <summary>No ordinary change of a domain alters stored data in silence.</summary>
+[Trait(Category.Name, Category.Slow)]
 public sealed class ReleaseTests : IDisposable
 {
     private static readonly Dictionary<string, Change> Changes = new[]
@@ -13,23 +14,15 @@ public sealed class ReleaseTests : IDisposable
         CommandChanges.All, MemberChanges.All, EnumChanges.All, UnionChanges.All, RuleChanges.All, ProtobufChanges.All,
     }.SelectMany(changes => changes).ToDictionary(change => change.Name);
 
-    /// <summary>The first change with each verdict.</summary>
-    private static readonly string[] Sample =
-        [.. Changes.Values.DistinctBy(change => change.Verdict.GetType()).Select(change => change.Name)];
-
     private readonly DirectoryInfo recordings = Directory.CreateTempSubdirectory("rxraft-releases-");
 
-    public static TheoryData<string> SampleOfChanges => [.. Sample];
+    public static TheoryData<string> Names => [.. Changes.Keys];
 
-    public static TheoryData<string> OtherChanges => [.. Changes.Keys.Except(Sample)];
-
-    public static TheoryData<string, bool> SampleOfRollouts => WithAndWithoutLevel(Sample);
-
-    public static TheoryData<string, bool> OtherRollouts => WithAndWithoutLevel(Changes.Keys.Except(Sample));
+    public static MatrixTheoryData<string, bool> Rollouts => new(Changes.Keys, [true, false]);
 
     public void Dispose() => recordings.Delete(recursive: true);
 
-    [Theory, MemberData(nameof(SampleOfRollouts))]
+    [Theory, MemberData(nameof(Rollouts))]
     public void Change_works_with_its_level_and_is_harmless_or_refused_without(string name, bool hasLevel)
     {
         var change = Changes[name];
@@ -46,11 +39,7 @@ public sealed class ReleaseTests : IDisposable
         }
     }
 
-    [Theory, MemberData(nameof(OtherRollouts)), Trait(Category.Name, Category.Slow)]
-    public void Every_other_change_does_so_too(string name, bool hasLevel) =>
-        Change_works_with_its_level_and_is_harmless_or_refused_without(name, hasLevel);
-
-    [Theory, MemberData(nameof(SampleOfChanges))]
+    [Theory, MemberData(nameof(Names))]
     public void Upgrade_test_finds_a_missing_level_and_accepts_the_corrected_release(string name)
     {
         var change = Changes[name];
@@ -61,24 +50,8 @@ public sealed class ReleaseTests : IDisposable
         change.WithLevel.RunUpgradeTest(recordings.FullName);
     }
 
-    [Theory, MemberData(nameof(OtherChanges)), Trait(Category.Name, Category.Slow)]
-    public void Upgrade_test_does_so_for_every_other_change(string name) =>
-        Upgrade_test_finds_a_missing_level_and_accepts_the_corrected_release(name);
-
     /// <summary>Otherwise a rollout would pass without ever using the new feature.</summary>
     [Fact]
     public void Each_release_with_a_level_adds_one_or_retires_the_earlier_ones() => Assert.All(
         Changes.Values, change => Assert.Equal(change.WithLevel.MinLevel ?? change.Before[^1].Level + 1, change.WithLevel.Level));
-
-    private static TheoryData<string, bool> WithAndWithoutLevel(IEnumerable<string> names)
-    {
-        var data = new TheoryData<string, bool>();
-        foreach (var name in names)
-        {
-            data.Add(name, true);
-            data.Add(name, false);
-        }
-
-        return data;
-    }
 }

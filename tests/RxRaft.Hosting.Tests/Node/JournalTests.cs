@@ -18,7 +18,7 @@ public sealed class JournalTests : IDisposable
 
     public void Dispose() => Directory.Delete(directory, recursive: true);
 
-    [Fact]
+    [Fact, Trait(Category.Name, Category.Integration)]
     public async Task Replay_of_the_journal_leads_to_the_same_state_also_after_a_restart()
     {
         foreach (var run in new[] { 1, 2 })

@@ -93,7 +93,7 @@ public sealed class LiveQueryThreadTests
         Assert.Equal((0, 10_000), (wrongTotals, latest));
     }
 
-    [Fact]
+    [Fact, Trait(Category.Name, Category.Integration)]
     public async Task Blocked_subscriber_of_CombineLatest_does_not_stop_other_observers()
     {
         const int Sources = 40;

@@ -12,6 +12,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>With <see cref="OnLeaseLost.Exit"/>, a service keeps the contract of a hosted one, and ends with its process.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class StartOnceTests : IDisposable
 {
     private readonly WorkerFleet fleet = new();
