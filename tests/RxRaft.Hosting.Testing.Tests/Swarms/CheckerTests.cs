@@ -160,6 +160,16 @@ public sealed class CheckerTests
         })));
 
     [Fact]
+    public void Any_fault_that_blocks_the_state_machine_is_a_cause_of_its_alarm()
+    {
+        var result = Swarm.Evaluate(seed: 1, swarm => swarm.WithCounter(nodes: 3).WithRequests(IncrementAsync)
+            .With(MakeLasting(new("slow command", MachineFaults.StallApply) { Targets = process => process.IsNode })));
+
+        Assert.Contains(AlarmKind.StateMachineStalled, result.Alarms);
+        Assert.DoesNotContain("StateMachineStalled has a cause", result.Failures.Select(failure => failure.Rule));
+    }
+
+    [Fact]
     public void Other_reports_do_not_stand_in_for_an_alarm() => AssertBreaks(RuleKind.Monitoring, "LowDiskSpace is raised", swarm =>
         swarm.WithCounter(nodes: 3).With(MakeLasting(new("silent shortage", incident =>
         {

@@ -73,7 +73,7 @@ internal sealed class AlarmChecker(Site site)
         nameof(AlarmKind.LogDamaged) => node.Storage.IsLogDamaged,
         nameof(AlarmKind.WritesStalled) =>
             site.Incidents.Exists(incident => incident.IsActive || incident.OverAt > site.Cluster.ProtocolTime),
-        nameof(AlarmKind.StateMachineStalled) => node.Has(Faults.StalledApply) || site.Has(Faults.Burst),
+        nameof(AlarmKind.StateMachineStalled) => site.Cluster.IsPausedOrFrozen(node.Node) || site.Has(Faults.Burst),
         nameof(AlarmKind.WallClockDisagrees) =>
             !node.IsHealthy || 2 * site.Members.Count(member => member.IsHealthy) <= site.Members.Count,
         nameof(AlarmKind.OutboxStuck) or nameof(AlarmKind.OutboxPaused) => state.Role is Role.Leader,
