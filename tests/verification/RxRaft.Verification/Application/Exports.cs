@@ -102,10 +102,15 @@ internal sealed class Exports(Swarm swarm)
     private async Task CallPartnerAsync(SwarmProcess process, TimeProvider time, CancellationToken stop)
     {
         var end = swarm.Now + timeout;
-        do await Task.Delay(Step, time, stop);
+        TimeSpan askedAt;
+        do
+        {
+            askedAt = swarm.Now;
+            await Task.Delay(Step, time, stop);
+        }
         while (active.Contains(Silent) && swarm.Now < end);
 
-        if (active.Contains(Deadly)) await DieAsync(process);
+        if (active.Contains(Deadly)) await DieAsync(process, hasLostLease: swarm.Now - askedAt > Lifetime);
         if (active.Count > 0)
         {
             failuresInRow++;
@@ -119,9 +124,10 @@ internal sealed class Exports(Swarm swarm)
     private bool IsExcused(TimeSpan death) => swarm.Elections.Any(at => (at - death).Duration() < Lifetime + Step);
 
     /// <summary>As when it runs out of memory.</summary>
-    private async Task DieAsync(SwarmProcess process)
+    /// <remarks>A process that has lost its lease in a pause does not count as crashed, and no backoff could have saved it.</remarks>
+    private async Task DieAsync(SwarmProcess process, bool hasLostLease)
     {
-        deaths.Add(swarm.Now);
+        if (!hasLostLease) deaths.Add(swarm.Now);
         var recent = deaths.FindAll(at => swarm.Now - at <= TimeSpan.FromMinutes(2) && !IsExcused(at)).Count;
 
         // With the exit, that is the task of the supervisor.
