@@ -8,7 +8,7 @@ namespace RxRaft.Protocol;
 internal static class Compaction
 {
     private static readonly Backoff RetryBackoff = new(Min: TimeSpan.FromSeconds(1), Max: TimeSpan.FromMinutes(1));
-    private static readonly TimeSpan MaxRetryDelayOfFullLog = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxUrgentRetryDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>Entries wait for a snapshot at most this long. Then the cluster tries to do without the node.</summary>
     private static readonly TimeSpan MaxSnapshotWait = TimeSpan.FromSeconds(10);
@@ -136,8 +136,8 @@ internal static class Compaction
 
         // A later program may drop the old level, and must then find nothing of it that it needs to read.
         var isNewLevel = IsAboveSnapshotLevel(state, state.Log.ConfigurationAt(state.LastApplied));
-        var isDue = compaction.Retry.Case is (MonotonicTime retryAt, TimeSpan delay)
-            ? state.Now >= retryAt || IsRetryUrgent(state, sinceFailure: delay - (retryAt - state.Now))
+        var isDue = compaction.Retry.IsSome
+            ? !IsBackingOff(state, isUrgent: SpaceShortage.IsLogFull(state))
             : SnapshotSchedule.IsDue(state) || state.Space.NeedsSnapshot || isNewLevel;
         if (!isDue || CatchUp.KeepsSnapshot(state) || state.HasAlarm(AlarmKind.ApplyStopped)) return state.ToTransition();
 
@@ -148,6 +148,16 @@ internal static class Compaction
 
         // A snapshot must contain the configuration. A new member has none before it receives the entry that adds it.
         return state.Log.ConfigurationAt(state.CommitIndex).IsEmpty ? state.ToTransition() : StartSnapshot(state);
+    }
+
+    /// <summary>Whether it is too early to try again after a failed snapshot.</summary>
+    /// <param name="isUrgent">Whether a node needs the snapshot to work. It must not wait for a minute if the disk has room.</param>
+    public static bool IsBackingOff(NodeState state, bool isUrgent)
+    {
+        if (state.Compaction.Retry.Case is not (MonotonicTime retryAt, TimeSpan delay) || state.Now >= retryAt) return false;
+
+        var sinceFailure = delay - (retryAt - state.Now);
+        return !isUrgent || state.Space.IsShort || sinceFailure < MaxUrgentRetryDelay;
     }
 
     /// <summary>Starts a snapshot of all committed entries, unless the state is unchecked or wrong.</summary>
@@ -198,8 +208,4 @@ internal static class Compaction
 
         return state.AppliedSize + state.Log.EntriesBetween(state.LastApplied, index).Size;
     }
-
-    /// <summary>A node with a full log takes no ordinary commands. It must not wait for a minute when its disk has room again.</summary>
-    private static bool IsRetryUrgent(NodeState state, TimeSpan sinceFailure) =>
-        sinceFailure >= MaxRetryDelayOfFullLog && !state.Space.IsShort && SpaceShortage.IsLogFull(state);
 }

@@ -61,9 +61,8 @@ internal static class SnapshotRepair
     {
         if (state.Log.LastIndex < index) return StateChecks.StartCheck(state);
 
-        var compaction = state.Compaction;
-        var mustWait = state.LastApplied < index || compaction.SnapshotInProgress.IsSome || state.HasAlarm(AlarmKind.ApplyStopped)
-            || compaction.Retry.Exists(retry => state.Now < retry.At) || (CatchUp.KeepsSnapshot(state) && !IsDamaged(state));
+        var mustWait = state.LastApplied < index || state.Compaction.SnapshotInProgress.IsSome || state.HasAlarm(AlarmKind.ApplyStopped)
+            || Compaction.IsBackingOff(state, isUrgent: true) || (CatchUp.KeepsSnapshot(state) && !IsDamaged(state));
         return mustWait ? state.ToTransition() : Compaction.StartSnapshot(state);
     }
 }

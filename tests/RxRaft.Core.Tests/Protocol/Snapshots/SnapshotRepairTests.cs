@@ -76,6 +76,23 @@ public class SnapshotRepairTests
         Assert.Contains(AskForSnapshot(leader.Applied().State, 1).Effects, effect => effect is Effect.TakeSnapshot);
     }
 
+    [Theory]
+    [InlineData(4, DiskSpace.Sufficient, false)]
+    [InlineData(5, DiskSpace.Sufficient, true)]
+    [InlineData(5, DiskSpace.Low, false)]
+    public void Awaited_snapshot_is_tried_again_after_five_seconds_if_the_disk_has_room(int seconds, DiskSpace disk, bool isTried)
+    {
+        var leader = Given.EstablishedLeader().Applied().State;
+        var delay = TimeSpan.FromMinutes(1);
+        leader = leader with
+        {
+            Compaction = leader.Compaction with { Retry = (leader.Now + (delay - TimeSpan.FromSeconds(seconds)), delay) },
+            Space = leader.Space with { Disk = disk },
+        };
+
+        Assert.Equal(isTried, AskForSnapshot(leader, 1).Effects.Exists(effect => effect is Effect.TakeSnapshot));
+    }
+
     [Fact]
     public void Idle_leader_appends_an_entry_for_an_awaited_snapshot() =>
         Assert.Equal(Index(2), AskForSnapshot(Given.EstablishedLeader().Applied().State, 2).State.Log.LastIndex);
