@@ -13,6 +13,7 @@ using static RxRaft.Testing.KeyValueCommand;
 
 namespace RxRaft.Client;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class RaftClientTests
 {
     private static readonly NodeId S1 = new(1);

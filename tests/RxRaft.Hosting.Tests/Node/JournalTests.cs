@@ -8,6 +8,7 @@ using RxRaft.Testing;
 namespace RxRaft.Hosting;
 
 /// <summary>A hosted node can record its inputs in a journal.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class JournalTests : IDisposable
 {
     private readonly string directory = Directory.CreateTempSubdirectory("rxraft-hosting-").FullName;
@@ -18,7 +19,7 @@ public sealed class JournalTests : IDisposable
 
     public void Dispose() => Directory.Delete(directory, recursive: true);
 
-    [Fact, Trait(Category.Name, Category.Integration)]
+    [Fact]
     public async Task Replay_of_the_journal_leads_to_the_same_state_also_after_a_restart()
     {
         foreach (var run in new[] { 1, 2 })

@@ -8,6 +8,7 @@ using Change = RxRaft.FeedItem<RxRaft.Hosting.Queries.Wallets>;
 namespace RxRaft.Hosting.Queries;
 
 /// <summary>Only on real threads can a query block, and skip states.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class LiveQueryThreadTests
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
@@ -93,7 +94,7 @@ public sealed class LiveQueryThreadTests
         Assert.Equal((0, 10_000), (wrongTotals, latest));
     }
 
-    [Fact, Trait(Category.Name, Category.Integration)]
+    [Fact]
     public async Task Blocked_subscriber_of_CombineLatest_does_not_stop_other_observers()
     {
         const int Sources = 40;
