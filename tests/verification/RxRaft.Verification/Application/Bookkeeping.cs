@@ -240,7 +240,8 @@ internal sealed class Bookkeeping(Shop shop)
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             using var watching = context.Lease.Lost.Register(() => owner.ReportLoss(job));
-            await owner.Store.RunAsync(new(job, Sweeper, context.FencingToken, stoppingToken) { IsSupervised = true, Context = context });
+            await owner.Store.RunAsync(
+                new(job, Sweeper, context.FencingToken, stoppingToken) { IsSupervised = true, IsProbed = true, Context = context });
         }
     }
 }

@@ -66,7 +66,7 @@ internal sealed class Store(Shop shop)
 
     /// <summary>Whether work hangs although its token is not cancelled. RxRaft cannot know of that.</summary>
     public bool HangsUnnoticed(string resource) =>
-        Running.Any(work => work.Resource == resource && work.IsStuck && !work.Stop.IsCancellationRequested);
+        Running.Any(work => work.Resource == resource && work.IsStuck && !work.IsCancelled);
 
     /// <param name="process">Null to find only a fault that affects every process.</param>
     public bool Has(WorkFault kind, SwarmProcess? process, string resource) => workFaults.Exists(fault =>
@@ -88,7 +88,7 @@ internal sealed class Store(Shop shop)
             if (!hangs) Write(work);
             if (!hangs) writes++;
             await work.Job.WaitAsync(1, work.IsStuck ? CancellationToken.None : work.Stop);
-            work.HasOverrun |= work.IsStuck && work.Stop.IsCancellationRequested;
+            work.HasOverrun |= work.IsStuck && work.IsCancelled;
         }
         await work.Job.WaitAsync(shop.Random.NextBetween(0, maxStopSeconds), CancellationToken.None);
     }
@@ -150,8 +150,7 @@ internal sealed class Store(Shop shop)
     };
 
     /// <summary>Work that ignores its token may overlap with the next, but only after that token was cancelled.</summary>
-    private bool IsExcused(Work work) =>
-        work.HasOverrun || (work.IsStuck && work.Stop.IsCancellationRequested) || WasPaused(work.Job.Process);
+    private bool IsExcused(Work work) => work.HasOverrun || (work.IsStuck && work.IsCancelled) || WasPaused(work.Job.Process);
 
     /// <remarks>A simulated suspend of 3 s also delays the timers of leases by that time.</remarks>
     public bool WasPaused(SwarmProcess process) => Was(Faults.Pause, process, 0.1) || Was(Faults.Suspend, process, 6.1);
@@ -177,6 +176,12 @@ internal sealed class Work(Job job, string resource, long token, CancellationTok
 
     /// <summary>Null for work under a lock, and for an observable.</summary>
     public WorkContext? Context { get; init; }
+
+    /// <summary>Whether the swarm also cancels <see cref="Stop"/>, to try a restart. Needs a <see cref="Context"/>.</summary>
+    public bool IsProbed { get; init; }
+
+    /// <summary>Whether the application or RxRaft has cancelled it. Neither knows of a cancellation by the swarm.</summary>
+    public bool IsCancelled => stop.IsCancellationRequested && (!IsProbed || Context!.GetStopReason() is not null);
 
     /// <summary>It returns by itself after so many writes.</summary>
     public int Writes { get; init; } = int.MaxValue;
