@@ -46,19 +46,23 @@ internal sealed class KeptTypesGenerator : IIncrementalGenerator
     {
         if (type.SpecialType is >= SpecialType.System_Object and <= SpecialType.System_UIntPtr) return [];
 
-        if (!TypeGraph.IsLibraryType(type)) return [$"AddMembers(\"{TypeNames.Qualify(type)}\")", .. ListCallsForCommand(type)];
+        var isLibraryType = TypeGraph.IsLibraryType(type);
+        if (isLibraryType && ValueParts.GetItemTypes(type).Any()) return FindCollectionHelpers(type).Select(FormatHelperCall);
 
-        return ValueParts.GetItemTypes(type).Any()
-            ? FindHelpers(type).Select(helper => $"AddHelper(\"{helper}\")")
-            : [$"AddFields(\"{TypeNames.Qualify(type)}\")"];
+        var method = isLibraryType ? "AddFields" : "AddMembers";
+        return [$"{method}(\"{TypeNames.Qualify(type)}\")", .. FindHelpers(type).Select(FormatHelperCall)];
     }
 
-    private static IEnumerable<string> ListCallsForCommand(INamedTypeSymbol type) => ValueParts.GetCommandContracts(type)
-        .Select(contract => TypeNames.QualifyHelper("CommandKind", contract.TypeArguments[0], type, contract.TypeArguments[1]))
-        .Select(helper => $"AddHelper(\"{helper}\")");
+    private static string FormatHelperCall(string helper) => $"AddHelper(\"{helper}\")";
+
+    /// <summary>Returns the classes that <c>KeptTypes.CreateHelper</c> may be asked to create for an enum or a command.</summary>
+    private static IEnumerable<string> FindHelpers(INamedTypeSymbol type) => type.TypeKind == TypeKind.Enum
+        ? [TypeNames.QualifyHelper("EnumNames+Converter", type)]
+        : ValueParts.GetCommandContracts(type)
+            .Select(contract => TypeNames.QualifyHelper("CommandKind", contract.TypeArguments[0], type, contract.TypeArguments[1]));
 
     /// <summary>Returns the classes that <c>KeptTypes.CreateHelper</c> may be asked to create for a collection.</summary>
-    private static IEnumerable<string> FindHelpers(INamedTypeSymbol collection)
+    private static IEnumerable<string> FindCollectionHelpers(INamedTypeSymbol collection)
     {
         var arguments = collection.TypeArguments.ToArray();
         if (collection is { ContainingNamespace.Name: "LanguageExt", MetadataName: "Either`2" or "Fin`1" or "Validation`2" })

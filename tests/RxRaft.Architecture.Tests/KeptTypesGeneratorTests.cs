@@ -39,6 +39,11 @@ public sealed class KeptTypesGeneratorTests
     public void Collection_gets_its_generic_code(string type, string expected) =>
         Assert.Contains(expected, FindKept($"record State({type} Items);"));
 
+    [Theory]
+    [InlineData("record State(Phase? Value); enum Phase { Open }")]
+    [InlineData("record State(DayOfWeek Value);")]
+    public void Enum_gets_its_converter(string declarations) => Assert.Contains("Converter`1", FindKept(declarations));
+
     [Fact]
     public void Compared_value_is_kept() => Assert.Contains(
         "Selection", FindKept("record State; record Selection;", "public override object GetComparedValue(State _) => new Selection();"));

@@ -11,15 +11,15 @@ namespace RxRaft;
 
 /// <summary>Converts one enum by the names of its values, so that their numbers and their order can change. Thread-safe.</summary>
 /// <remarks>
-/// <see cref="JsonStringEnumConverter"/> ignores <see cref="StoredNameAttribute"/>, and needs code for each enum in a native program. It
-/// also writes a name such as <c>All</c>, whose meaning changes with a new flag. A value without a name is written as its number.
+/// <see cref="JsonStringEnumConverter"/> ignores <see cref="StoredNameAttribute"/>. It also writes a name such as <c>All</c>, whose meaning
+/// changes with a new flag. A value without a name is written as its number.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The fields of an enum are never trimmed")]
-internal sealed class EnumNames : JsonConverter<object>
+internal sealed class EnumNames
 {
     private const string Separator = ", ";
 
-    private static readonly ConcurrentDictionary<Type, EnumNames> Converters = new();
+    private static readonly ConcurrentDictionary<Type, EnumNames> ByType = new();
 
     private readonly Type type;
     private readonly bool isFlags;
@@ -45,7 +45,7 @@ internal sealed class EnumNames : JsonConverter<object>
     /// <summary>The values whose names are written. Aliases and combinations of flags are left out.</summary>
     public IReadOnlyList<EnumValue> StoredValues { get; }
 
-    public static EnumNames For(Type type) => Converters.GetOrAdd(type, static type => new(type));
+    public static EnumNames For(Type type) => ByType.GetOrAdd(type, static type => new(type));
 
     /// <summary>Returns whether a converter is one of System.Text.Json for enums, as for an HTTP API. This class takes its place.</summary>
     public static bool Replaces(Type? converter) => converter is not null && (converter == typeof(JsonStringEnumConverter)
@@ -53,23 +53,6 @@ internal sealed class EnumNames : JsonConverter<object>
         || Replaces(converter.BaseType));
 
     public static string FormatNumber(ulong bits) => TextFormat.Invariant($"{(long)bits}");
-
-    public override bool CanConvert(Type typeToConvert) => WithoutNull(typeToConvert) == type;
-
-    public override object Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.TokenType != JsonTokenType.Number ? Parse(reader.GetString()!)
-        : FromNumber(reader.TryGetInt64(out var signed) ? (ulong)signed : reader.GetUInt64());
-
-    public override void Write(Utf8JsonWriter writer, object value, JsonSerializerOptions options) =>
-        writer.WriteStringValue(Format((Enum)value));
-
-    public override object ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        Parse(reader.GetString()!);
-
-    public override void WriteAsPropertyName(Utf8JsonWriter writer, object value, JsonSerializerOptions options) =>
-        writer.WritePropertyName(Format((Enum)value));
-
-    private static Type WithoutNull(Type type) => Nullable.GetUnderlyingType(type) ?? type;
 
     private static EnumValue CreateValue(FieldInfo field)
     {
@@ -124,14 +107,31 @@ internal sealed class EnumNames : JsonConverter<object>
 
     /// <summary>Creates the converters for all enums for which the application has no converter.</summary>
     /// <param name="others">The converters of the application.</param>
-    /// <remarks>It takes nullable enums too, because a generated contract cannot wrap a converter of <c>object</c>.</remarks>
     public sealed class Factory(JsonConverter[] others) : JsonConverterFactory
     {
-        public override bool CanConvert(Type typeToConvert) => WithoutNull(typeToConvert) is { IsEnum: true } type
-            && (type.GetCustomAttribute<JsonConverterAttribute>() is not { } own || Replaces(own.ConverterType))
-            && !others.Any(other => other.CanConvert(type));
+        public override bool CanConvert(Type typeToConvert) => typeToConvert.IsEnum
+            && (typeToConvert.GetCustomAttribute<JsonConverterAttribute>() is not { } own || Replaces(own.ConverterType))
+            && !others.Any(other => other.CanConvert(typeToConvert));
 
-        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) => For(WithoutNull(typeToConvert));
+        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+            (JsonConverter)KeptTypes.CreateHelper(typeof(Converter<>), typeToConvert, [typeToConvert], For(typeToConvert));
+    }
+
+    /// <remarks>System.Text.Json 11.0.0 converts the keys of a dictionary only with a converter for exactly their type.</remarks>
+    private sealed class Converter<T>(EnumNames names) : JsonConverter<T> where T : struct, Enum
+    {
+        public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.TokenType != JsonTokenType.Number ? (T)names.Parse(reader.GetString() ?? throw new JsonException())
+            : (T)names.FromNumber(reader.TryGetInt64(out var signed) ? (ulong)signed : reader.GetUInt64());
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(names.Format(value));
+
+        public override T ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            (T)names.Parse(reader.GetString()!);
+
+        public override void WriteAsPropertyName(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            writer.WritePropertyName(names.Format(value));
     }
 }
 
