@@ -14,14 +14,22 @@ internal sealed class StatusChecker(SwarmRun run)
     private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan RoundInterval = TimeSpan.FromSeconds(55), RetryDelay = TimeSpan.FromSeconds(2);
 
+    /// <summary>A voter stays unavailable for up to 10 s after a stall, and a stall can outlast its fault.</summary>
+    private static readonly TimeSpan StallRecoveryTime = TimeSpan.FromSeconds(12);
+
     private readonly ClusterTruth truth = new(run.Site);
     private TimeSpan? lastRound;
-    private int rounds;
+    private TimeSpan recoveredAt;
+    private int rounds, stalledCount;
 
     private Site Site => run.Site;
 
     public void Tick()
     {
+        var stalled = Site.Members.Count(node => node.Has(AlarmKind.StateMachineStalled));
+        if (stalled < stalledCount) recoveredAt = run.Now + StallRecoveryTime;
+        stalledCount = stalled;
+
         var changedAt = run.Schedule.ChangedAt;
         var nextRound = lastRound > changedAt ? lastRound + RoundInterval : changedAt + Site.Slowness * SettlingTime;
         if (Site.Elections is [] || run.Now < nextRound) return;
@@ -47,7 +55,7 @@ internal sealed class StatusChecker(SwarmRun run)
         {
             for (var attempt = 1; await findMistake(services) is { } mistake && run.Schedule.ChangedAt == changedAt; attempt++)
             {
-                if (attempt == Attempts) run.Trace.Fail(RuleKind.Monitoring, rule, $"{process} {mistake}");
+                if (attempt >= Attempts && run.Now >= recoveredAt) run.Trace.Fail(RuleKind.Monitoring, rule, $"{process} {mistake}");
                 await Task.Delay(RetryDelay, services.GetRequiredService<TimeProvider>());
             }
         });
