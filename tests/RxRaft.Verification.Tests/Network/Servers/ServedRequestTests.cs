@@ -255,8 +255,7 @@ public sealed class ServedRequestTests
         world.Check(calls.All(replies => replies is [{ HasRetry: true }]), "Without a leader, requests are to be repeated");
         world.Check(doubtful is [{ HasUnknown: true, ElapsedTime: > 0 }], "A forwarded command may be applied");
         _ = follower.Node.BeginShutdownAsync();
-        var stepDelay = 2 * BatchPlanner.SwarmLimits.Delay.TotalMilliseconds;      // a full batch is followed by another
-        world.Await(() => !client.Statuses[^1].Status.IsReady, stepDelay + world.Plan.RoundTrip, "A node that shuts down says so");
+        world.Await(() => !client.Statuses[^1].Status.IsReady, world.Plan.RoundTrip, "A node that shuts down says so");
         follower.Kill();
         cluster.Servers[cluster.Servers.IndexOf(follower)] = follower = new(cluster, follower.Number, at: null, new InMemoryStorage());
         world.Check(new ScriptedClient(follower).Call(new() { ReadStale = new() }).HasRetry, "A node without a state answers no read");

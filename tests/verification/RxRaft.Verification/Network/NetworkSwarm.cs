@@ -33,7 +33,7 @@ internal sealed class NetworkSwarm(SeedRange seeds, TextWriter output)
     /// <summary>The counter has far more cases than the lock, so it gets more seeds.</summary>
     private static Action<World> GetScenario(ulong seed) => seed % 5 == 0 ? Locks.Competition : WholeClusters.RandomFaults;
 
-    private World CreateWorld(ulong seed) => new(GetScenario(seed).Method.Name, seed, Trace);
+    private World CreateWorld(ulong seed) => new(GetScenario(seed).Method.Name, seed, Trace) { BatchLimits = BatchPlanner.SwarmLimits };
 
     private void Join(Thread thread, ref ulong running)
     {

@@ -58,7 +58,7 @@ internal sealed class Server : Peer
 
     private NodeWatch CreateThreads(RequestQueue requests)
     {
-        var batches = new BatchPlanner(World.Sockets.DrawBits(), BatchPlanner.SwarmLimits);
+        var batches = new BatchPlanner(World.Sockets.DrawBits(), World.BatchLimits);
         Watch.Inner = new(Clock, requests) { StateMachine = Applying, PlanBatch = batches.Next };
         return Watch;
     }

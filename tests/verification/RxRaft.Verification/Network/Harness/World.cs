@@ -57,6 +57,9 @@ internal sealed class World
 
     public List<Host> Hosts { get; } = [];
 
+    /// <summary>By default the nodes take no time for their steps, so that a script can check that nothing waits.</summary>
+    public BatchPlan BatchLimits { get; init; } = BatchPlan.Immediate;
+
     /// <summary>For the transports that start from now on.</summary>
     public TcpConnectionOptions Options { get; set; }
 
