@@ -19,7 +19,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.401                          # the SDK of the lock files, see CONTRIBUTING.md
+          dotnet-version: 11.0.100                          # the SDK of the lock files, see CONTRIBUTING.md
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet     # apart from the newer SDKs of the runner
       - run: .ci/run
@@ -41,7 +41,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.401
+          dotnet-version: 11.0.100
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - uses: azure/setup-helm@v4
@@ -58,16 +58,15 @@ jobs:
       - run: dotnet build -c Release
       - run: .ci/chart --kind
 
-  # What a user does after cloning: on other systems, and with the oldest and the newest SDK.
+  # What a user does after cloning: on other systems, and with the newest SDK.
   platforms:
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { system: windows-latest, sdk: 10.0.x }
-          - { system: macos-latest, sdk: 10.0.x }
-          - { system: ubuntu-24.04-arm, sdk: 10.0.x }
-          - { system: ubuntu-latest, sdk: 10.0.100 }
+          - { system: windows-latest, sdk: 11.0.x }
+          - { system: macos-latest, sdk: 11.0.x }
+          - { system: ubuntu-24.04-arm, sdk: 11.0.x }
           - { system: ubuntu-latest, sdk: 11.0.x }
     runs-on: ${{ matrix.system }}
     timeout-minutes: 45

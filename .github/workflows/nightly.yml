@@ -29,7 +29,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.401                          # the SDK of the lock files, see CONTRIBUTING.md
+          dotnet-version: 11.0.100                          # the SDK of the lock files, see CONTRIBUTING.md
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"   # it belongs to another user than root
       - run: .ci/nightly artifacts/nightly
         timeout-minutes: 330    # ends before the job does, so that the results so far are kept

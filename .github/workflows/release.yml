@@ -23,7 +23,7 @@ jobs:
           .ci/release-notes "$GITHUB_REF_NAME" > "$RUNNER_TEMP/release/notes.md"
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.401                          # the SDK of the lock files, see CONTRIBUTING.md
+          dotnet-version: 11.0.100                          # the SDK of the lock files, see CONTRIBUTING.md
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet     # apart from the newer SDKs of the runner
       - run: .ci/run
@@ -60,7 +60,7 @@ jobs:
           name: release
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       # The symbols are pushed with their packages. Duplicates are skipped, so that the job can be repeated after a failure.
       - name: Push the packages
         env:

@@ -20,7 +20,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.401                          # the SDK of the lock files, see CONTRIBUTING.md
+          dotnet-version: 11.0.100                          # the SDK of the lock files, see CONTRIBUTING.md
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet     # apart from the newer SDKs of the runner
       - run: .ci/site

@@ -1,12 +1,10 @@
 using System.Runtime.InteropServices.JavaScript;
-using System.Runtime.Versioning;
 using System.Threading;
 using StringMap = LanguageExt.Map<LanguageExt.ClassInstances.OrdStringOrdinal, string, string>;
 
 namespace RxRaft.Samples.Playground;
 
 /// <summary>What the browser tests call. It is part of the site, because only the published code shows how the browser runs it.</summary>
-[SupportedOSPlatform("browser")]
 internal static partial class RuntimeChecks
 {
     /// <summary>Simulates a run, and returns a digest of its final states.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO;
 using System.Linq;
 using Aspire.Hosting.ApplicationModel;
+using Aspire.Hosting.Dotnet;
 
 namespace Aspire.Hosting;
 
@@ -12,17 +13,17 @@ public static class RaftClusterExtensions
     private const string DefaultSection = "Raft";
 
     /// <summary>Runs a project several times, as the nodes of one cluster on loopback. Their data survives restarts.</summary>
-    /// <typeparam name="TProject">A project that calls <c>AddRaft</c> with a configuration section.</typeparam>
     /// <param name="builder">The app host.</param>
     /// <param name="name">The name of the cluster and its resource. The nodes are named <c>name-1</c>, <c>name-2</c> and so on.</param>
+    /// <param name="path">A project that calls <c>AddRaft</c> with a configuration section, relative to the app host.</param>
     /// <param name="nodes">The number of nodes, at least 1. Delete the data before you lower it.</param>
     /// <param name="dataDirectory">The parent of each node's folder, relative to the app host. Default: <c>obj/rxraft</c>.</param>
     /// <param name="section">Path of the configuration section that the project passes to <c>AddRaft</c>.</param>
-    /// <exception cref="ArgumentException">The name, the number of nodes or the section is invalid.</exception>
+    /// <exception cref="ArgumentException">The name, the path, the number of nodes or the section is invalid.</exception>
     /// <exception cref="NotSupportedException">The app host publishes a deployment.</exception>
-    public static IResourceBuilder<RaftClusterResource> AddRaftCluster<TProject>(
-        this IDistributedApplicationBuilder builder, [ResourceName] string name, int nodes = 3, string? dataDirectory = null,
-        string section = DefaultSection) where TProject : IProjectMetadata, new()
+    public static IResourceBuilder<RaftClusterResource> AddRaftCluster(
+        this IDistributedApplicationBuilder builder, [ResourceName] string name, string path, int nodes = 3, string? dataDirectory = null,
+        string section = DefaultSection)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -33,7 +34,7 @@ public static class RaftClusterExtensions
                 + $"call {nameof(AddRaftCluster)} only if builder.ExecutionContext.IsRunMode, and deploy the nodes yourself");
 
         // Replicas of one resource have no stable identity, which a node needs to find its own data again.
-        var projects = Enumerable.Range(1, nodes).Select(id => builder.AddProject<TProject>($"{name}-{id}").WithOwnPorts()).ToList();
+        var projects = Enumerable.Range(1, nodes).Select(id => builder.AddDotnetProject($"{name}-{id}", path).WithOwnPorts()).ToList();
         var cluster = builder.AddResource(new RaftClusterResource(name, [.. projects.Select(project => project.Resource)]))
             .WithInitialState(new() { ResourceType = "RaftCluster", State = KnownResourceStates.Waiting, Properties = [] })
             .OnInitializeResource((resource, start, stopping) => resource.PublishStatesAsync(start.Notifications, stopping));
@@ -52,7 +53,7 @@ public static class RaftClusterExtensions
     /// <param name="configure">Called at once for each node. Environment variables that it sets replace the cluster's variables.</param>
     /// <exception cref="InvalidOperationException">A node was given replicas.</exception>
     public static IResourceBuilder<RaftClusterResource> ConfigureNodes(
-        this IResourceBuilder<RaftClusterResource> cluster, Action<IResourceBuilder<ProjectResource>> configure)
+        this IResourceBuilder<RaftClusterResource> cluster, Action<IResourceBuilder<DotnetProjectResource>> configure)
     {
         ArgumentNullException.ThrowIfNull(cluster);
         ArgumentNullException.ThrowIfNull(configure);
@@ -85,7 +86,7 @@ public static class RaftClusterExtensions
         return client.WithEnvironment($"{prefix}Cluster", cluster.Resource.Name).WithReferenceRelationship(cluster.Resource);
     }
 
-    private static IResourceBuilder<ProjectResource> WithOwnPorts(this IResourceBuilder<ProjectResource> node)
+    private static IResourceBuilder<DotnetProjectResource> WithOwnPorts(this IResourceBuilder<DotnetProjectResource> node)
     {
         // The launch profile gives all nodes the same HTTP ports.
         foreach (var endpoint in node.Resource.Annotations.OfType<EndpointAnnotation>()) endpoint.Port = null;
@@ -94,8 +95,8 @@ public static class RaftClusterExtensions
         return node.WithEndpoint(name: EndpointName, scheme: "tcp", isProxied: false);
     }
 
-    private static IResourceBuilder<ProjectResource> WithMembership(
-        this IResourceBuilder<ProjectResource> node, string prefix, RaftClusterResource cluster, int id)
+    private static IResourceBuilder<DotnetProjectResource> WithMembership(
+        this IResourceBuilder<DotnetProjectResource> node, string prefix, RaftClusterResource cluster, int id)
     {
         foreach (var (index, peer) in cluster.Nodes.Index()) node.WithEnvironment($"{prefix}Peers__{index + 1}", GetAddress(peer));
         return node.WithEnvironment($"{prefix}Cluster", cluster.Name)
@@ -106,14 +107,16 @@ public static class RaftClusterExtensions
     }
 
     /// <remarks>A node creates its files at their full size, and those for production are needlessly large here.</remarks>
-    private static IResourceBuilder<ProjectResource> WithStorage(this IResourceBuilder<ProjectResource> node, string prefix, string path) =>
+    private static IResourceBuilder<DotnetProjectResource> WithStorage(
+        this IResourceBuilder<DotnetProjectResource> node, string prefix, string path) =>
         node.WithEnvironment($"{prefix}DataDirectory", path).WithEnvironment($"{prefix}Storage__SegmentBytes", "262144");
 
     /// <remarks>Aspire kills a process about 12 s after the request to stop. A handover can take three times its timeout.</remarks>
-    private static IResourceBuilder<ProjectResource> WithQuickStop(this IResourceBuilder<ProjectResource> node, string prefix) =>
+    private static IResourceBuilder<DotnetProjectResource> WithQuickStop(
+        this IResourceBuilder<DotnetProjectResource> node, string prefix) =>
         node.WithEnvironment($"{prefix}LeadershipTransferTimeout", "00:00:02").WithEnvironment("DOTNET_SHUTDOWNTIMEOUTSECONDS", "8");
 
-    private static ReferenceExpression GetAddress(ProjectResource node) =>
+    private static ReferenceExpression GetAddress(DotnetProjectResource node) =>
         ReferenceExpression.Create($"127.0.0.1:{node.GetEndpoint(EndpointName).Property(EndpointProperty.Port)}");
 
     private static string GetVariablePrefix(string section)

@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
+using Aspire.Hosting.Dotnet;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Aspire.Hosting.ApplicationModel;
@@ -9,10 +10,10 @@ namespace Aspire.Hosting.ApplicationModel;
 /// <summary>An RxRaft cluster in an app host. It counts as running while a majority of its nodes is running and healthy.</summary>
 public sealed class RaftClusterResource : Resource
 {
-    internal RaftClusterResource(string name, IReadOnlyList<ProjectResource> nodes) : base(name) => Nodes = nodes;
+    internal RaftClusterResource(string name, IReadOnlyList<DotnetProjectResource> nodes) : base(name) => Nodes = nodes;
 
     /// <summary>The nodes, in the order of their ids. The first has the id 1.</summary>
-    public IReadOnlyList<ProjectResource> Nodes { get; }
+    public IReadOnlyList<DotnetProjectResource> Nodes { get; }
 
     /// <summary>Derives the state of the cluster from that of its nodes, for the dashboard and for <c>WaitFor</c>.</summary>
     internal async Task PublishStatesAsync(ResourceNotificationService notifications, CancellationToken cancellationToken)

@@ -167,7 +167,9 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
             await host.StopAsync(timeout.Token);
         });
         await LogFailureAsync(() => ((IAsyncDisposable)host).DisposeAsync().AsTask());
-        foreach (var (action, maxDelay) in exitActions) await Task.WhenAny(action(), Task.Delay(maxDelay, Process.Time));
+        foreach (var (action, maxDelay) in exitActions)
+            await action().WaitAsync(maxDelay, Process.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         if (!Process.HasEnded) onExited();
     }
 

@@ -1,5 +1,5 @@
 # The context is the published tool: dotnet publish src/RxRaft.Tool -o out && docker build -t rxraft -f src/RxRaft.Tool/Dockerfile out
-FROM mcr.microsoft.com/dotnet/runtime:10.0-noble-chiseled
+FROM mcr.microsoft.com/dotnet/runtime:11.0-resolute-chiseled
 COPY . /app
 WORKDIR /app
 USER 1654

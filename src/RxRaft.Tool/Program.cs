@@ -55,7 +55,7 @@ internal static class Program
         catch (Exception failure) when (ExitCodes.Find(failure) is { } code)
         {
             var message = code == ExitCode.Interrupted ? "Interrupted: a request that was sent may still take effect" : failure.Message;
-            await errors.WriteLineAsync($"rxraft: {Output.ToOneLine(message.Split(" (Parameter '")[0])}");
+            await errors.WriteLineAsync($"rxraft: {Output.ToOneLine(message.Split(" (Parameter '")[0])}", CancellationToken.None);
             return (int)code;
         }
     }

@@ -9,18 +9,23 @@ using RxRaft.TestSupport;
 namespace RxRaft.Tests;
 
 /// <summary>The application model. The script .ci/aspire really runs one.</summary>
-public sealed class RaftClusterResourceTests
+public sealed class RaftClusterResourceTests : IDisposable
 {
     private static readonly string[] Addresses = ["127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"];
 
-    private readonly IDistributedApplicationBuilder builder = CreateBuilder();
+    private readonly DirectoryInfo solution = Directory.CreateTempSubdirectory("rxraft-");
+    private readonly IDistributedApplicationBuilder builder;
     private readonly IResourceBuilder<RaftClusterResource> cluster;
 
     public RaftClusterResourceTests()
     {
+        CopyTemplate("Bank");
+        CopyTemplate("Shop");
+        builder = CreateBuilder();
+
         // begin-snippet: hosting-three-nodes-with-aspire
-        var bank = builder.AddRaftCluster<Projects.Bank>("bank");               // bank-1, bank-2 and bank-3
-        builder.AddProject<Projects.Shop>("shop").WithReference(bank).WaitFor(bank);
+        var bank = builder.AddRaftCluster("bank", "../Bank/Bank.csproj");       // bank-1, bank-2 and bank-3
+        builder.AddDotnetProject("shop", "../Shop/Shop.csproj").WithReference(bank).WaitFor(bank);
         // end-snippet
         cluster = bank;
         foreach (var (index, node) in bank.Resource.Nodes.Index())
@@ -48,7 +53,7 @@ public sealed class RaftClusterResourceTests
     [InlineData("audit", "Clusters:Bank")]
     public async Task Client_gets_all_addresses_in_its_section(string client, string path)
     {
-        builder.AddProject<Projects.Shop>("audit").WithReference(cluster, "Clusters:Bank");
+        builder.AddDotnetProject("audit", "../Shop/Shop.csproj").WithReference(cluster, "Clusters:Bank");
         var section = await GetSection(client, path);
 
         var options = section.Get<RaftClientOptions>(binder => binder.ErrorOnUnknownConfiguration = true)!;
@@ -72,10 +77,27 @@ public sealed class RaftClusterResourceTests
 
     [Fact]
     public void Publishing_is_refused() =>
-        Assert.Throws<NotSupportedException>(() => CreateBuilder("--operation", "publish").AddRaftCluster<Projects.Bank>("bank"));
+        Assert.Throws<NotSupportedException>(() => CreateBuilder("--operation", "publish").AddRaftCluster("bank", "../Bank/Bank.csproj"));
 
-    private static IDistributedApplicationBuilder CreateBuilder(params string[] args) => DistributedApplication.CreateBuilder(
-        new DistributedApplicationOptions { Args = [.. args, "--hostBuilder:reloadConfigOnChange=false"], DisableDashboard = true });
+    public void Dispose() => solution.Delete(recursive: true);
+
+    /// <summary>Copies the files of the template that Aspire reads before it builds a project.</summary>
+    private void CopyTemplate(string name)
+    {
+        var template = Path.Combine(SourceTree.Root, "src", "RxRaft.Templates", "service");
+        var project = solution.CreateSubdirectory(name);
+        File.Copy(Path.Combine(template, "Service.1.csproj"), Path.Combine(project.FullName, $"{name}.csproj"));
+        File.Copy(Path.Combine(template, "Properties", "launchSettings.json"),
+            Path.Combine(project.CreateSubdirectory("Properties").FullName, "launchSettings.json"));
+    }
+
+    private IDistributedApplicationBuilder CreateBuilder(params string[] args) =>
+        DistributedApplication.CreateBuilder(new DistributedApplicationOptions
+        {
+            Args = [.. args, "--hostBuilder:reloadConfigOnChange=false"],
+            ProjectDirectory = solution.CreateSubdirectory("AppHost").FullName,
+            DisableDashboard = true,
+        });
 
     /// <summary>Resolves only the variables of one section, because those of Aspire itself need a running app host.</summary>
     private async Task<IConfiguration> GetSection(string name, string path)
@@ -94,16 +116,5 @@ public sealed class RaftClusterResourceTests
         }
 
         return configuration.GetSection(path);
-    }
-
-    /// <summary>An app host generates such classes.</summary>
-    private static class Projects
-    {
-        public class Bank : IProjectMetadata
-        {
-            public string ProjectPath => Path.Combine(SourceTree.Root, "src", "RxRaft.Templates", "service", "Service.1.csproj");
-        }
-
-        public sealed class Shop : Bank;
     }
 }

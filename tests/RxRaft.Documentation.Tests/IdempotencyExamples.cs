@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Reactive.Linq;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Net.Http.Json;
 using RxRaft;
 using RxRaft.Hosting;
 

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using Examples.Composing;

@@ -1,10 +1,10 @@
-FROM mcr.microsoft.com/dotnet/sdk:10.0-aot AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0-aot AS build
 WORKDIR /source
 COPY . .
 # Put packages of RxRaft that you have built yourself into the folder packages.
 RUN mkdir -p packages /data && dotnet publish -o /app -p:RestoreAdditionalProjectSources=/source/packages && rm /app/*.dbg
 
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
+FROM mcr.microsoft.com/dotnet/runtime-deps:11.0-resolute-chiseled
 COPY --from=build /app /app
 COPY --from=build --chown=1654 /data /data
 WORKDIR /app

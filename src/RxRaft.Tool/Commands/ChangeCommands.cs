@@ -245,5 +245,9 @@ internal static class ChangeCommands
         return await change;
     }
 
-    private static async Task<bool> IsRunningAsync(Task work) => await Task.WhenAny(work, Task.Delay(ProgressInterval)) != work;
+    private static async Task<bool> IsRunningAsync(Task work)
+    {
+        await work.WaitAsync(ProgressInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !work.IsCompleted;
+    }
 }

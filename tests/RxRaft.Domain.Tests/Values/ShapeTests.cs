@@ -164,16 +164,7 @@ public sealed class ShapeTests
         }
     }
 
-    /// <summary>What C# 15 compiles <c>union NumberOrText(int, string)</c> to.</summary>
-    [System.Runtime.CompilerServices.Union]
-    private readonly struct NumberOrText
-    {
-        public NumberOrText(int value) => Value = value;
-
-        public NumberOrText(string value) => Value = value;
-
-        public object Value { get; }
-    }
+    private union NumberOrText(int, string);
 
     private sealed record Shape<T>(T Value, Func<T, string> Show, bool IsMutable, JsonSerializerOptions? Options) : IShape
     {

@@ -11,7 +11,7 @@ public sealed class RequestParserTests
     private static readonly Gen<byte[][][]> Requests = Gen.Byte.Array[0, 40].Array[1, 4].Array[1, 5];
 
     private static readonly Gen<(int Position, byte Value)> ReplacedByte = Gen.Select(
-        Gen.Int[0, 200], Gen.OneOf(Gen.Byte, Gen.OneOfConst("*$\r\n-0123456789\"'\\x"u8.ToArray())));
+        Gen.Int[0, 200], Gen.OneOf(Gen.Byte, Gen.OneOf("*$\r\n-0123456789\"'\\x"u8.ToArray())));
 
     [Fact]
     public void Requests_do_not_depend_on_how_the_input_is_split() =>

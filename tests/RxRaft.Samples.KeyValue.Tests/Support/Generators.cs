@@ -11,7 +11,7 @@ internal static class Generators
     public static readonly Gen<Bytes> Values = Gen.OneOf(
         Gen.Byte.Array[0, 6].Select(bytes => new Bytes(bytes)),
         Gen.Long[-3, 3].Select(number => Bytes.FromText($"{number}")),
-        Gen.OneOfConst(Bytes.FromText($"{long.MaxValue}"), Bytes.FromText($"{long.MinValue}")));
+        Gen.OneOf(Bytes.FromText($"{long.MaxValue}"), Bytes.FromText($"{long.MinValue}")));
 
     public static readonly Gen<Lifetime> Lifetimes = Gen.OneOf<Lifetime>(
         Gen.Const<Lifetime>(new Lifetime.Forever()),

@@ -50,7 +50,7 @@ internal static class GeneratedInputs
         Gen.Long.Select(ticks => (Input)new Input.WallClockChanged(new(ticks))),
         GeneratedMessages.Request.Select(request => (Input)new Input.FinishUpgrade(request)),
         Gen.Bool.Select(fails => (Input)new Input.UpgradeTried(new(7), TimeSpan.FromSeconds(2), fails ? Some("it throws") : None)),
-        Gen.OneOfConst(StateMachineLevel.Main, "locks").Select(name => (Input)new Input.StateMachineRequested(name)),
+        Gen.OneOf(StateMachineLevel.Main, "locks").Select(name => (Input)new Input.StateMachineRequested(name)),
         Gen.Const((Input)new Input.LeaderWorkChanged(TimeSpan.FromSeconds(5))),
         Gen.Const((Input)new Input.ProbeStorage()),
         Gen.Const((Input)new Input.DamageChanged(new((LogPosition.Zero, "a problem"), None))),

@@ -13,7 +13,7 @@ internal sealed class OrderLimits
 internal sealed class ReportSender : IOutboxHandler<Booking>
 {
     public Task HandleAsync(OutboxItem<Booking> item, WorkContext context, CancellationToken cancellationToken) =>
-        Console.Out.WriteLineAsync($"Reported {item.Value.Id}");
+        Console.Out.WriteLineAsync($"Reported {item.Value.Id}", cancellationToken);
 }
 
 internal sealed class LeaderWork(WorkContext work) : BackgroundService
@@ -56,5 +56,6 @@ internal static class Gauges
 
 internal sealed class Closing : IScheduledJob
 {
-    public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) => Console.Out.WriteLineAsync("Closing the books");
+    public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) =>
+        Console.Out.WriteLineAsync("Closing the books", cancellationToken);
 }

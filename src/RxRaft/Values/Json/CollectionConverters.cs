@@ -285,7 +285,7 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         }
 
         private bool AreKeysNames(TCollection entries) => FallbackContracts.IsScalar(typeof(TKey))
-            || (dictionary.Options.GetTypeInfo(typeof(TKey)) is { Kind: JsonTypeInfoKind.None, Converter: JsonConverter<TKey> converter }
+            || (dictionary.Options.GetTypeInfo<TKey>() is { Kind: JsonTypeInfoKind.None, Converter: JsonConverter<TKey> converter }
                 && (!entries.Any() || (areKeysNames ??= CanConvertName(converter, entries.First().Key))));
 
         /// <remarks>A converter does not say whether it supports names, and a native program cannot see its overrides.</remarks>

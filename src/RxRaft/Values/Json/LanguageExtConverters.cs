@@ -61,7 +61,7 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
             JsonSerializer.Serialize(writer, getItems(value), sequence);
         }
 
-        protected virtual JsonTypeInfo GetItemContract(JsonSerializerOptions options) => options.GetTypeInfo(typeof(TItem));
+        protected virtual JsonTypeInfo GetItemContract(JsonSerializerOptions options) => options.GetTypeInfo<TItem>();
     }
 
     private abstract class PairsConverter<TMap, TKey, TValue>(

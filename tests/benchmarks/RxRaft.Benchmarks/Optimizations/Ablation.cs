@@ -98,7 +98,7 @@ internal static class Ablation
 
         var project = Path.Combine(copy, "tests/benchmarks/RxRaft.Benchmarks");
         await Programs.Dotnet("build", project, "-c", "Release", "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false").RunAsync();
-        return Path.Combine(project, "bin/Release/net10.0/RxRaft.Benchmarks.dll");
+        return Path.Combine(project, "bin/Release/net11.0/RxRaft.Benchmarks.dll");
     }
 
     private static async Task RunTurnAsync(List<Optimization> optimizations, int pairs, TimeSpan sampleDuration)

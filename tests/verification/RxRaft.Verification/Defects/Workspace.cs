@@ -18,7 +18,7 @@ internal sealed class Workspace : IDisposable
         // Beside the build output, because tests find their files from there.
         var outputs = Path.Combine(repository, "tests", project, "bin", "Release");
         Folder = Path.Combine(outputs, $"defect-{Guid.NewGuid():N}");
-        CopyDirectory(Path.Combine(outputs, "net10.0"), Folder);
+        CopyDirectory(Path.Combine(outputs, "net11.0"), Folder);
     }
 
     public string Folder { get; }

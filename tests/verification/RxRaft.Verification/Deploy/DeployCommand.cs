@@ -55,7 +55,7 @@ internal static class DeployCommand
                 throw new DeployException($"{name} cannot be built:\n{compiler.GetText()}");
         }
 
-        var program = Path.Combine(project, "bin", "Release", "net10.0", $"{name}.dll");
+        var program = Path.Combine(project, "bin", "Release", "net11.0", $"{name}.dll");
         return File.Exists(program) ? program : throw new DeployException($"{program} does not exist: run without --no-build");
     }
 

@@ -87,7 +87,7 @@ internal static class GeneratedMessages
         (Payload)new Payload.OpenSession(request, maxSessions) { IsOrdered = maxSessions % 2 == 0, Lifetime = new(maxSessions) });
 
     private static readonly Gen<Payload> AnyPayload = Gen.Frequency(
-        (6, Command), (1, Register), (1, Gen.OneOfConst<Payload>(Payload.Noop.Instance, Payload.CheckState.Instance)),
+        (6, Command), (1, Register), (1, Gen.OneOf<Payload>(Payload.Noop.Instance, Payload.CheckState.Instance)),
         (1, Gen.Long[0, long.MaxValue].Select(ticks => (Payload)new Payload.ClockTick(new(ticks)))),
         (1, Gen.Int[1, int.MaxValue].Select(Payload (n) =>
             new Payload.ClaimStream($"süß-{n}", new((ulong)n)) { Previous = new((ulong)n / 3), Forgets = n % 2 == 0, MaxStreams = n })),
