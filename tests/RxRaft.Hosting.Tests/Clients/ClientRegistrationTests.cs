@@ -57,7 +57,7 @@ public sealed class ClientRegistrationTests
     {
         var section = TestOptions.CreateSection([.. Valid, ("Tls:CertificatePath", "client.pem")]);
 
-        // The binder of .NET 10 throws. That of .NET 11 creates options without a certificate, which the client refuses.
+        // The binder creates options without a certificate, which the client refuses.
         var failure = Record.Exception(() => RaftClient.Connect(section.Get<RaftClientOptions>()!, ListStateMachine.Instance));
 
         Assert.Contains("Tls", failure?.Message, StringComparison.Ordinal);

@@ -34,8 +34,8 @@ public sealed class FailureExitCodeTests : IDisposable
         else host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         var failure = await Record.ExceptionAsync(() => shutdown).AsTask().WaitAsync(MaxWait);
 
-        // From .NET 11.0.0 on, the host also throws the exception of the service.
-        Assert.Equal(exitCode == 1 && Environment.Version.Major >= 11, failure is not null);
+        // The host also throws the exception of the service.
+        Assert.Equal(exitCode == 1, failure is not null);
         Assert.Equal(exitCode, Environment.ExitCode);
     }
 

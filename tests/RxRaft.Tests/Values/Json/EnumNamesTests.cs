@@ -30,11 +30,6 @@ public sealed class EnumNamesTests
     [Fact]
     public void Key_is_stored_by_name() => AssertStored(ImmutableDictionary<Status, int>.Empty.Add(Status.Paid, 1), """{"Settled":1}""");
 
-    /// <remarks>The keys on .NET 11 depend on this rule, which the runtime of .NET 10 can check too.</remarks>
-    [Fact]
-    public void Converter_is_for_exactly_the_enum() =>
-        Assert.Equal(typeof(Status), new EnumNames.Factory([]).CreateConverter(typeof(Status), JsonSerializerOptions.Default).Type);
-
     [Fact]
     public void Combination_is_stored_as_its_flags_in_the_order_of_their_names() => AssertStored(Rights.All, "\"Admin, Read, Write\"");
 
