@@ -1,7 +1,7 @@
 namespace RxRaft.Samples;
 
 /// <summary>A command of the command line, with its options.</summary>
-internal abstract record Command
+internal closed record Command
 {
     private Command() { }
 

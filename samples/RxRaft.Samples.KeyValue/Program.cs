@@ -29,7 +29,6 @@ internal static class Program
                 Command.Cluster(var options) => ClusterProgram.Run(options, output, errors),
                 Command.Node(var options) => NodeProgram.Run(options with { OperatorPassword = GetOperatorPassword() }, output, errors),
                 Command.Probe(var options) => ProbeProgram.Run(options, output, errors),
-                _ => throw Unreachable.Case(command),
             });
 
     private static Option<string> GetOperatorPassword() =>

@@ -157,7 +157,6 @@ public static class Raft
         Input.ResultsDropped(var index, var problem) => state.WithReason(new Reason.ResultsDropped(index, problem)),
         Input.SnapshotTaken(var snapshot) => Compaction.OnSnapshotTaken(state, snapshot),
         Input.SnapshotFailed(var problem) => Compaction.OnSnapshotFailed(state, problem),
-        _ => throw Unreachable.Case(input),
     };
 
     private static Transition OnTick(NodeState state) =>
@@ -175,7 +174,6 @@ public static class Raft
         Role.Candidate candidate when state.Now < state.ElectionDeadline => Election.ResendVoteRequests(state, candidate),
         Role.Follower or Role.PreCandidate or Role.Candidate =>
             AgreedTimeouts.UseAgreed(state).Then(PreVotePhase.OnElectionTimeout).Then(LeadershipTransfer.ExpireTransfer),
-        _ => throw Unreachable.Case(state.Role),
     };
 
     private static Transition OnMessage(NodeState state, NodeId from, RaftMessage message)
@@ -216,6 +214,5 @@ public static class Raft
         RaftMessage.ForwardReply reply => Proposals.OnForwardReply(state, from, reply),
         RaftMessage.PreVote => throw Unreachable.Case(message),         // OnMessage handles it for every term
         RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected => throw Unreachable.Case(message),
-        _ => throw Unreachable.Case(message),
     };
 }

@@ -1,7 +1,7 @@
 namespace RxRaft.DistributedLock;
 
 /// <summary>The result of a <see cref="LockEffect"/>, and so the next input of a <see cref="LockAttempt"/>.</summary>
-internal abstract record LockInput
+internal closed record LockInput
 {
     private LockInput() { }
 
@@ -21,7 +21,7 @@ internal abstract record LockInput
 }
 
 /// <summary>What a <see cref="LockAttempt"/> does next. All times count from the start of the attempt.</summary>
-internal abstract record LockEffect
+internal closed record LockEffect
 {
     private LockEffect() { }
 

@@ -4,7 +4,7 @@ using System.Net;
 namespace RxRaft.Samples;
 
 /// <summary>A command for a running node, from a key or from a line on standard input.</summary>
-internal abstract record NodeCommand
+internal closed record NodeCommand
 {
     private const int MaxProposalCount = 10_000;
 

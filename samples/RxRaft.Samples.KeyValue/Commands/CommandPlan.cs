@@ -4,7 +4,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>How to execute a request.</summary>
-internal abstract record CommandPlan
+internal closed record CommandPlan
 {
     private CommandPlan() { }
 

@@ -3,7 +3,7 @@ using System.Net;
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>What the command line selects.</summary>
-internal abstract record Command
+internal closed record Command
 {
     private Command() { }
 

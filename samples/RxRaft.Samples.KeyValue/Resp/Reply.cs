@@ -1,7 +1,7 @@
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>A reply to a client. The cases are the types of RESP.</summary>
-internal abstract record Reply
+internal closed record Reply
 {
     private Reply() { }
 

@@ -42,7 +42,6 @@ internal static class BufferWriterExtensions
             Lifetime.Unchanged => 1,
             Lifetime.For => 2,
             Lifetime.Until => 3,
-            _ => throw Unreachable.Case(lifetime),
         });
         if (lifetime is Lifetime.For(var milliseconds)) writer.WriteSigned(milliseconds);
         if (lifetime is Lifetime.Until(var time)) writer.WriteSigned(time);

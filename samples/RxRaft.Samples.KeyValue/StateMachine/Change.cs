@@ -1,7 +1,7 @@
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>One change of the store, requested by one command of a client.</summary>
-internal abstract record Change
+internal closed record Change
 {
     private Change() { }
 

@@ -1,7 +1,7 @@
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>Result of one <see cref="Change"/>.</summary>
-internal abstract record ChangeResult
+internal closed record ChangeResult
 {
     private ChangeResult() { }
 

@@ -33,7 +33,6 @@ internal sealed class ChangeResultsSerializer : ISerializer<Seq<ChangeResult>>
             ChangeResult.Integer => 3,
             ChangeResult.OldValue => 4,
             ChangeResult.Rejected => 5,
-            _ => throw Unreachable.Case(result),
         });
         if (result is ChangeResult.Integer(var number)) writer.WriteSigned(number);
         if (result is ChangeResult.OldValue(var value)) writer.WriteBytes(value);

@@ -1,7 +1,7 @@
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>How long a key exists after a change.</summary>
-internal abstract record Lifetime
+internal closed record Lifetime
 {
     private Lifetime() { }
 

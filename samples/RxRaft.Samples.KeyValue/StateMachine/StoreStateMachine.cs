@@ -76,7 +76,6 @@ internal sealed class StoreStateMachine : RaftStateMachine<Store>
         Change.Append(var key, var value) => Append(store, key, value),
         Change.CompareAndSwap(var key, var expected, var value) => CompareAndSwap(store, key, expected, value),
         Change.SetLifetime(var key, var lifetime) => SetLifetime(store, key, lifetime),
-        _ => throw Unreachable.Case(change),
     };
 
     private static (Store, ChangeResult) Set(Store store, Change.Set set)

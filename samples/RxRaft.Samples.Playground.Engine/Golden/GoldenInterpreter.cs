@@ -208,7 +208,6 @@ internal sealed class GoldenInterpreter(
         RequestOutcome.NotLeader => "this node is not the leader",
         RequestOutcome.Busy(var limit) => $"busy: {limit}",
         RequestOutcome.Rejected(_, var reason) => $"rejected: {reason}",
-        _ => throw Unreachable.Case(outcome),
     };
 
     private static IRaftClient<StringMap> GetStore(SimulatedCluster cluster, NodeId node) => cluster.GetClient<StringMap>(node);

@@ -9,7 +9,7 @@ namespace RxRaft.Coordination;
 [JsonDerivedType(typeof(Release), "release"), JsonDerivedType(typeof(SetDeadlines), "deadlines")]
 [JsonDerivedType(typeof(Expire), "expire"), JsonDerivedType(typeof(Revoke), "revoke")]
 [Experimental("RXRAFT002")]
-public abstract record LeaseCommand
+public closed record LeaseCommand
 {
     private LeaseCommand() { }
 
@@ -24,7 +24,6 @@ public abstract record LeaseCommand
             Renew renew => isOwn(renew.Lease.Holder),
             Close close => isOwn(close.Lease.Holder),
             Release or SetDeadlines or Expire or Revoke => false,
-            _ => throw Unreachable.Case(this),
         };
     }
 

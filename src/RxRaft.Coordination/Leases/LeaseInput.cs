@@ -1,7 +1,7 @@
 namespace RxRaft.Coordination;
 
 /// <summary>What happens to a <see cref="LeaseSchedule"/>. Leases and claims are named by their numbers.</summary>
-internal abstract record LeaseInput
+internal closed record LeaseInput
 {
     private LeaseInput() { }
 
@@ -40,7 +40,7 @@ internal abstract record LeaseInput
 }
 
 /// <summary>What a <see cref="LeaseSchedule"/> has decided.</summary>
-internal abstract record LeaseEffect
+internal closed record LeaseEffect
 {
     private LeaseEffect() { }
 

@@ -160,7 +160,6 @@ public sealed class LeaseKeeper : IDisposable
         LeaseEffect.Close(var lease) => connection.Propose(new LeaseCommand.Close(new(Holder, lease)), CancellationToken.None)
             .SelectMany(Effects<LeaseInput>.None)
             .Catch(Effects<LeaseInput>.None),       // then it expires
-        _ => throw Unreachable.Case(effect),
     };
 
     private IObservable<LeaseInput> Open(LeaseCommand.Open open)

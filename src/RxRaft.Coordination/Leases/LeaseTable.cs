@@ -164,7 +164,6 @@ public sealed record LeaseTable
                 (silent.Fold(table, (current, lease) => current.SetDeadline(lease, context)), [], LeaseResult.Done),
             LeaseCommand.Expire => table.AdvancePause(context.ElapsedTime).Expire(context.ElapsedTime),
             LeaseCommand.Revoke(var id) => table.Revoke(id),
-            _ => throw Unreachable.Case(command),
         };
     }
 

@@ -6,7 +6,7 @@ namespace RxRaft.Coordination;
 internal sealed record Setting(string Key, string? Value);
 
 /// <summary>A command of the <see cref="SettingsStateMachine"/>.</summary>
-internal abstract record SettingsCommand : ICommand<SettingsState, SettingsResult>
+internal closed record SettingsCommand : ICommand<SettingsState, SettingsResult>
 {
     private SettingsCommand() { }
 

@@ -72,7 +72,6 @@ internal sealed class SettingsStateMachine(StateCall<SettingsState>? answer = nu
             SettingsCommand.Change change => Change(state, change, context),
             SettingsCommand.Undo undo => Undo(state, undo, context),
             SettingsCommand.Reject reject => Reject(state, reject),
-            _ => throw Unreachable.Case(command),
         };
 
     // All commands pass a shortage: the state has a limit of its own, and a setting may be the remedy.

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace RxRaft.Coordination;
 
 /// <summary>A command of the <see cref="WorkerStateMachine"/>. Those of processes may be repeated, or arrive late.</summary>
-internal abstract record WorkerCommand : ICommand<WorkerTable, WorkerResult>
+internal closed record WorkerCommand : ICommand<WorkerTable, WorkerResult>
 {
     private WorkerCommand() { }
 

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace RxRaft.Coordination;
 
 /// <summary>What happens to a <see cref="WorkerSchedule"/>. An epoch is one attempt to hold a lease.</summary>
-internal abstract record WorkerInput
+internal closed record WorkerInput
 {
     private WorkerInput() { }
 
@@ -49,7 +49,7 @@ internal abstract record WorkerInput
 internal sealed record Obstacle(string Problem, bool IsRefusal);
 
 /// <summary>What a <see cref="WorkerSchedule"/> has decided.</summary>
-internal abstract record WorkerEffect
+internal closed record WorkerEffect
 {
     private WorkerEffect() { }
 

@@ -86,7 +86,6 @@ internal sealed class WorkerRunner
             ? Effects<WorkerInput>.Run(() => EndMember(member))
             : Observable.Timer(delay, services.Scheduler).SelectMany(Effects<WorkerInput>.Run(() => EndMember(member))),
         WorkerEffect.Log line => RunElsewhere(() => services.Logger.Write(line)),
-        _ => throw Unreachable.Case(effect),
     };
 
     private IObservable<int> EndOf(int epoch) => epochs.Where(current => current != epoch);

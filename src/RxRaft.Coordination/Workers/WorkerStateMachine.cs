@@ -82,7 +82,6 @@ internal sealed class WorkerStateMachine(WorkerLimits limits) : LeaseStateMachin
             WorkerCommand.ControlJob control => JobTable.Control(editor, control),
             WorkerCommand.RemoveJob(var group) => JobTable.Remove(editor, group),
             WorkerCommand.ReviewJobs => JobTable.Review(editor),
-            _ => throw Unreachable.Case(command),
         });
 
     public static (WorkerTable State, LeaseResult Result) ApplyToLeases(WorkerTable state, LeaseCommand command, ApplyContext context) =>

@@ -4,7 +4,7 @@ using Next = RxRaft.Decision<RxRaft.Links.Admission, RxRaft.Links.AdmissionEffec
 namespace RxRaft.Links;
 
 /// <summary>What happens to the <see cref="Admission"/>. A later connection has a higher number.</summary>
-internal abstract record AdmissionInput
+internal closed record AdmissionInput
 {
     private AdmissionInput() { }
 
@@ -20,7 +20,7 @@ internal abstract record AdmissionInput
 }
 
 /// <summary>What the <see cref="Admission"/> wants done.</summary>
-internal abstract record AdmissionEffect
+internal closed record AdmissionEffect
 {
     private AdmissionEffect() { }
 
@@ -67,7 +67,6 @@ internal sealed record Admission(int MaxHandshakes, int MaxWaiting, TimeSpan Tim
         AdmissionInput.BytesArrived(var id) => this with { Waiting = Waiting.MarkReady(id) },
         AdmissionInput.Left(var id) => Remove(id),
         AdmissionInput.Tick => TimeOutSilent(now).ThenEach(Running, (state, entry) => state.CheckHandshake(entry, now)),
-        _ => throw Unreachable.Case(input),
     };
 
     /// <summary>Closes the oldest connection of the host that has the most. So a host that floods replaces only its own.</summary>

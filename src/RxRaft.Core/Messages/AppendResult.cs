@@ -2,7 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>The result of an AppendEntries request at the follower.</summary>
 [Experimental("RXRAFT001")]
-public abstract record AppendResult
+public closed record AppendResult
 {
     private AppendResult() { }
 

@@ -4,7 +4,7 @@ namespace RxRaft.Protocol;
 /// A message between two nodes. Requests and replies of the RPCs in Figure 3.1 are independent one-way messages.
 /// </summary>
 [Experimental("RXRAFT001")]
-public abstract record RaftMessage
+public closed record RaftMessage
 {
     private RaftMessage(Term term) => Term = term;
 
@@ -36,7 +36,6 @@ public abstract record RaftMessage
         ReadIndexReply => "ReadIndex reply",
         Forward => "Forward",
         ForwardReply => "Forward reply",
-        _ => throw Unreachable.Case(this),
     };
 
     /// <summary>Whether the message may pass between different clusters. Its term then has no meaning for the receiver.</summary>

@@ -3,7 +3,7 @@ namespace RxRaft.Protocol;
 /// <summary>Something that happened in a step, and why. Logs, transcripts and the console show it.</summary>
 /// <remarks>The properties are for programs; <see cref="object.ToString"/> returns an English text.</remarks>
 [Experimental("RXRAFT001")]
-public abstract record Reason
+public closed record Reason
 {
     private Reason() { }
 

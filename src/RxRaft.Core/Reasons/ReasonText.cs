@@ -85,7 +85,6 @@ internal static class ReasonText
         Reason.TransferAborted r =>
             $"Leadership transfer from {r.Leader} to {r.Target} aborted: {r.Target} did not become leader in time",
         Reason.TransferAccepted r => $"Election started for {r.Term}: {r.Leader} transfers its leadership",
-        _ => throw Unreachable.Case(reason),
     };
 
     public static string Format(VoteRejectionCause rejection) => rejection switch
@@ -98,7 +97,6 @@ internal static class ReasonText
         VoteRejectionCause.JustStarted r => $"this node started only {TextFormat.Milliseconds(r.TimeSinceStart)} ago",
         VoteRejectionCause.LowerIdPreferred c => $"{c.Preferred} has an equal log and a lower id",
         VoteRejectionCause.NeverJoined => "this node has never joined a cluster",
-        _ => throw Unreachable.Case(rejection),
     };
 
     public static string Format(StepDownCause cause) => cause switch
@@ -107,7 +105,6 @@ internal static class ReasonText
         StepDownCause.QuorumLost c => $"no quorum answered for {TextFormat.Milliseconds(c.Duration)}",
         StepDownCause.Removed => "it is no longer a voter",
         StepDownCause.StorageStalled c => $"its storage completed no write for {TextFormat.Milliseconds(c.Duration)}",
-        _ => throw Unreachable.Case(cause),
     };
 
     public static string Format(SenderRejectionCause cause) => cause switch
@@ -128,7 +125,6 @@ internal static class ReasonText
         SenderRejectionCause.OldVersion =>
             "it is below the cluster's library level; update its version of RxRaft",
         SenderRejectionCause.Anonymous => "its messages do not say who sent them; let the transport deliver RaftMessage.Sender",
-        _ => throw Unreachable.Case(cause),
     };
 
     private static string Format(IgnoreCause cause) => cause switch
@@ -140,7 +136,6 @@ internal static class ReasonText
         IgnoreCause.NotAMember => "the sender is not a member of the cluster, or not a voter",
         IgnoreCause.SenderExcluded => "the sender has lost entries that it had acknowledged",
         IgnoreCause.ShuttingDown => "this node is shutting down",
-        _ => throw Unreachable.Case(cause),
     };
 
     private static string FormatVote(bool isGranted) => isGranted ? "granted" : "rejected";

@@ -2,7 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>The reason why a leader steps down.</summary>
 [Experimental("RXRAFT001")]
-public abstract record StepDownCause
+public closed record StepDownCause
 {
     private StepDownCause() { }
 

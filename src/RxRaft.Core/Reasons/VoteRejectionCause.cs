@@ -2,7 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>The reason why a node rejects a vote request or pre-vote request.</summary>
 [Experimental("RXRAFT001")]
-public abstract record VoteRejectionCause
+public closed record VoteRejectionCause
 {
     private VoteRejectionCause() { }
 

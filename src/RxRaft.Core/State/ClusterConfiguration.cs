@@ -5,7 +5,7 @@ namespace RxRaft;
 
 /// <summary>The members of a cluster, and which sets of them are a quorum.</summary>
 /// <remarks>§4.1.</remarks>
-public abstract record ClusterConfiguration
+public closed record ClusterConfiguration
 {
     private ClusterConfiguration() { }
 
@@ -80,7 +80,6 @@ public abstract record ClusterConfiguration
     {
         Simple simple => simple.Voters.Contains(node),
         Joint joint => joint.OldVoters.Contains(node) || joint.NewVoters.Contains(node),
-        _ => throw Unreachable.Case(this),
     };
 
     /// <summary>All nodes that receive the log: voters and learners, ordered by id.</summary>
@@ -97,7 +96,6 @@ public abstract record ClusterConfiguration
     {
         Simple simple => [simple.Voters.ToValueList()],
         Joint joint => [joint.OldVoters.ToValueList(), joint.NewVoters.ToValueList()],
-        _ => throw Unreachable.Case(this),
     });
 
     /// <summary><see cref="Members"/> for the algorithm, without a copy.</summary>
@@ -106,7 +104,6 @@ public abstract record ClusterConfiguration
         Simple { Learners.IsEmpty: true } simple => simple.Voters,
         Simple simple => simple.Voters.Union(simple.Learners),
         Joint joint => joint.OldVoters.Union(joint.NewVoters).Union(joint.Learners),
-        _ => throw Unreachable.Case(this),
     };
 
     /// <summary>Counts the votes of an election.</summary>
@@ -118,7 +115,6 @@ public abstract record ClusterConfiguration
     {
         Simple simple => Quorum.CountVotes(simple.Voters, votes),
         Joint joint => Quorum.Combine(Quorum.CountVotes(joint.OldVoters, votes), Quorum.CountVotes(joint.NewVoters, votes)),
-        _ => throw Unreachable.Case(this),
     };
 
     /// <summary>
@@ -137,7 +133,6 @@ public abstract record ClusterConfiguration
             Joint joint => Quorum.Min(
                 Quorum.GetQuorumValue(joint.OldVoters, getValue, argument),
                 Quorum.GetQuorumValue(joint.NewVoters, getValue, argument)),
-            _ => throw Unreachable.Case(this),
         };
 
     /// <summary>Returns a text like <c>voters S1 S2 S3, learners S4</c>.</summary>
@@ -146,7 +141,6 @@ public abstract record ClusterConfiguration
         Simple simple => $"voters {TextFormat.Nodes(simple.Voters)}{FormatLearners(simple.Learners)}",
         Joint joint =>
             $"voters {TextFormat.Nodes(joint.OldVoters)} and {TextFormat.Nodes(joint.NewVoters)}{FormatLearners(joint.Learners)}",
-        _ => throw Unreachable.Case(this),
     };
 
     private static NodeIds AddDistinct(NodeIds voters, NodeId voter) =>

@@ -5,7 +5,7 @@ namespace RxRaft.Protocol;
 /// <summary>What a leader has recorded about the log of one follower.</summary>
 /// <remarks>Figure 3.1's nextIndex and matchIndex, and the state of the replication to this follower.</remarks>
 [Experimental("RXRAFT001")]
-public abstract record FollowerProgress
+public closed record FollowerProgress
 {
     private FollowerProgress(Round lastAnsweredRound, LogIndex matchIndex) =>
         (LastAnsweredRound, MatchIndex) = (lastAnsweredRound, matchIndex);

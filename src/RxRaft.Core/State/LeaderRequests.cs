@@ -50,7 +50,7 @@ public sealed record PendingReads(Round Round, LogIndex ReadIndex, Seq<ReadReque
 
 /// <summary>A read that the leader has to confirm.</summary>
 [Experimental("RXRAFT001")]
-public abstract record ReadRequest
+public closed record ReadRequest
 {
     private ReadRequest() { }
 

@@ -5,7 +5,7 @@ namespace RxRaft;
 
 /// <summary>A change of the cluster's members, requested by an operator.</summary>
 /// <remarks>§4.</remarks>
-public abstract record MembershipChange
+public closed record MembershipChange
 {
     private MembershipChange() { }
 
@@ -62,7 +62,6 @@ public abstract record MembershipChange
         AddLearner add => Seq1(add.Node),
         Remove => Seq<NodeId>(),
         Replace replace => toSeq(NodeSet.From(replace.Voters).TryAddRange(replace.Learners)),
-        _ => throw Unreachable.Case(this),
     };
 
     /// <summary>Returns the configuration after the change.</summary>
@@ -72,6 +71,5 @@ public abstract record MembershipChange
         AddLearner add => new(current.Voters.Remove(add.Node), current.Learners.TryAdd(add.Node)),
         Remove remove => new(current.Voters.Remove(remove.Node), current.Learners.Remove(remove.Node)),
         Replace replace => new(NodeSet.From(replace.Voters), NodeSet.From(replace.Learners)),
-        _ => throw Unreachable.Case(this),
     };
 }

@@ -4,7 +4,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>The content of a log entry.</summary>
 [Experimental("RXRAFT001")]
-public abstract record Payload
+public closed record Payload
 {
     private Payload() { }
 
@@ -16,7 +16,6 @@ public abstract record Payload
         ClockTick => sizeof(long),
         ClaimStream claim => 2 * sizeof(long) + Encoding.UTF8.GetByteCount(claim.Name),
         Configure configure => GetSize(configure.Configuration),
-        _ => throw Unreachable.Case(this),
     };
 
     // 8 bytes for each id; a member may be in two sets.
@@ -29,7 +28,6 @@ public abstract record Payload
         OpenSession openSession => openSession.Request,
         ClaimStream claim => claim.Request,
         Noop or CheckState or ClockTick or Configure => None,
-        _ => throw Unreachable.Case(this),
     };
 
     /// <summary>The <see cref="SessionId.MachineNumber"/> of the state machine that the entry is for; none if it is for all.</summary>

@@ -204,7 +204,6 @@ public sealed record ProtocolOptions
         ClusterConfiguration.Joint(var oldVoters, var newVoters, var learners) =>
             CheckNotEmpty("OldVoters", oldVoters).ConcatStrict(CheckNotEmpty("NewVoters", newVoters))
                 .ConcatStrict(CheckDisjoint("NewVoters", newVoters, learners)).ConcatStrict(CheckContains(self, configuration)),
-        _ => throw Unreachable.Case(configuration),
     };
 
     private static Seq<string> CheckNotEmpty(string name, NodeIds voters) =>

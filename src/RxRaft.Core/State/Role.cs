@@ -3,7 +3,7 @@ namespace RxRaft.Protocol;
 /// <summary>The role of a node, with the state that only this role needs.</summary>
 /// <remarks>§3.3, Figure 3.3; pre-candidates §9.6.</remarks>
 [Experimental("RXRAFT001")]
-public abstract record Role
+public closed record Role
 {
     private Role() { }
 
@@ -14,7 +14,6 @@ public abstract record Role
         PreCandidate => "pre-candidate",
         Candidate => "candidate",
         Leader => "leader",
-        _ => throw Unreachable.Case(this),
     };
 
     /// <summary>A node that follows the leader of the current term, or waits for one.</summary>

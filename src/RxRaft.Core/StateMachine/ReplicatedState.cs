@@ -94,7 +94,6 @@ internal static class ReplicatedState
             Payload.ClaimStream claim => ClaimStream(builder, claim),
             Payload.Configure configure => ApplyMetadata(stateMachine, builder, configure.Configuration.Metadata),
             Payload.Noop or Payload.CheckState or Payload.ClockTick => None,
-            _ => throw Unreachable.Case(entry.Payload),
         };
     }
 

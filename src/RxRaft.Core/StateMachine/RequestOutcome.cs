@@ -7,7 +7,7 @@ namespace RxRaft.Protocol;
 /// §6. An outcome describes a single attempt. It does not say what happened to other attempts of the same request.
 /// </remarks>
 [Experimental("RXRAFT001")]
-public abstract record RequestOutcome
+public closed record RequestOutcome
 {
     private RequestOutcome() { }
 
@@ -56,7 +56,7 @@ public abstract record RequestOutcome
 /// <typeparam name="TResult">The result type of the state machine.</typeparam>
 /// <remarks>§6. An outcome describes a single attempt. It does not say what happened to other attempts of the same command.</remarks>
 [Experimental("RXRAFT001")]
-public abstract record RequestOutcome<TResult>
+public closed record RequestOutcome<TResult>
 {
     private RequestOutcome() { }
 
@@ -149,7 +149,6 @@ public abstract record RequestOutcome<TResult>
         Unknown unknown => new RequestOutcome<TOther>.Unknown { TimeoutCause = unknown.TimeoutCause },
         Rejected(var cause, var reason) => new RequestOutcome<TOther>.Rejected(cause, reason),
         SessionExpired(var session) => new RequestOutcome<TOther>.SessionExpired(session),
-        _ => throw Unreachable.Case(this),
     };
 
     /// <summary>Converts the outcome of a command that was not applied.</summary>
@@ -160,6 +159,5 @@ public abstract record RequestOutcome<TResult>
         RequestOutcome.Unknown unknown => new Unknown { TimeoutCause = unknown.TimeoutCause },
         RequestOutcome.Rejected(var cause, var reason) => new Rejected(cause, reason),
         RequestOutcome.Done => throw Unreachable.Case(outcome),        // only for requests of operators
-        _ => throw Unreachable.Case(outcome),
     };
 }

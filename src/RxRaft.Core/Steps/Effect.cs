@@ -7,7 +7,7 @@ namespace RxRaft.Protocol;
 /// some, and waiting writes are merged into one. The state machine has its own queue, so a slow state machine does not delay the node.
 /// </remarks>
 [Experimental("RXRAFT001")]
-public abstract record Effect
+public closed record Effect
 {
     private Effect() { }
 

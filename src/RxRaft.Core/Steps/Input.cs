@@ -2,7 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>An event that a node reacts to.</summary>
 [Experimental("RXRAFT001")]
-public abstract record Input
+public closed record Input
 {
     private Input() { }
 

@@ -146,7 +146,6 @@ public sealed record NodeState(
         Role.Follower follower => follower.LeaderId,
         Role.Leader => Self,
         Role.PreCandidate or Role.Candidate => None,
-        _ => throw Unreachable.Case(Role),
     };
 
     /// <summary>The time at which the node needs its next <see cref="Input.Tick"/>.</summary>
@@ -164,7 +163,6 @@ public sealed record NodeState(
         Role.Leader leader => MonotonicTime.Min(
             Failover.AwaitedLeases.Deadline,
             MonotonicTime.Min(leader.HeartbeatDeadline, GetQuorumDeadline(leader))),
-        _ => throw Unreachable.Case(Role),
     };
 
     /// <summary>

@@ -50,7 +50,6 @@ internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Super
         WorkPhase.BackingOff => NotBefore,
         WorkPhase.Stopping { IsStuck: false, Since: var since } => since + StuckAfter,
         WorkPhase.Idle or WorkPhase.Running or WorkPhase.Stopping => MonotonicTime.Never,
-        _ => throw Unreachable.Case(Phase),
     };
 
     /// <summary>The end of the backoff.</summary>
@@ -109,7 +108,6 @@ internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Super
             // Work that has returned may have left a timer or a task running, which watches its token.
             WorkPhase.Idle when Token.IsSome && Token.IsSameAs(FinishedToken) => new Next(this, SupervisorEffect.Cancel),
             WorkPhase.Idle or WorkPhase.BackingOff => ToIdle(),
-            _ => throw Unreachable.Case(Phase),
         };
         return stopped.Then(state => state with { Token = None });
     }
@@ -164,7 +162,7 @@ internal sealed record FailureStreak(int Count, MonotonicTime Since, MonotonicTi
 /// <param name="Delay">What is left of its backoff.</param>
 internal sealed record WorkHistory(int Failures, TimeSpan Delay);
 
-internal abstract record WorkPhase
+internal closed record WorkPhase
 {
     private WorkPhase() { }
 
@@ -179,7 +177,7 @@ internal abstract record WorkPhase
     public sealed record Stopping(MonotonicTime Since, long Token, bool IsStuck = false) : WorkPhase;
 }
 
-internal abstract record SupervisorInput
+internal closed record SupervisorInput
 {
     private SupervisorInput() { }
 

@@ -4,7 +4,7 @@ using RxRaft.Coordination;
 namespace RxRaft.DistributedLock;
 
 /// <summary>A command of the <see cref="LockStateMachine"/>.</summary>
-internal abstract record LockCommand : ICommand<LockTable, LockResult>
+internal closed record LockCommand : ICommand<LockTable, LockResult>
 {
     private LockCommand() { }
 
@@ -32,7 +32,7 @@ internal abstract record LockCommand : ICommand<LockTable, LockResult>
 }
 
 /// <summary>The result of a <see cref="LockCommand"/>.</summary>
-internal abstract record LockResult
+internal closed record LockResult
 {
     private LockResult() { }
 

@@ -3,7 +3,7 @@ namespace RxRaft.Testing;
 /// <summary>The test or the process that has started a piece of asynchronous code. It flows with that code to every thread.</summary>
 /// <remarks>It gives no <see cref="Turn"/>: it shows when code of a process runs without one.</remarks>
 /// <param name="Executor">The simulation.</param>
-internal abstract record CodeOrigin(CooperativeExecutor Executor)
+internal closed record CodeOrigin(CooperativeExecutor Executor)
 {
     private static readonly AsyncLocal<CodeOrigin?> Flowing = new(OnChanged);
 

@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>The right to run code in a simulation. One thread has it at a time.</summary>
-internal abstract record Turn
+internal closed record Turn
 {
     private Turn(Thread thread) => Thread = thread;
 

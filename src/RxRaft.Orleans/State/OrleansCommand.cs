@@ -3,7 +3,7 @@ using Google.Protobuf;
 namespace RxRaft.Orleans;
 
 /// <summary>A change of the <see cref="OrleansState"/>. It fails without any effect if one of its ETags is not the current one.</summary>
-internal abstract record OrleansCommand : ICommand<OrleansState, Answer<bool>>
+internal closed record OrleansCommand : ICommand<OrleansState, Answer<bool>>
 {
     public (OrleansState State, Answer<bool> Result) Apply(OrleansState state, ApplyContext context) =>
         OrleansStateMachine.ApplyCommand(state, this);

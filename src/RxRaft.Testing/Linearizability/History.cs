@@ -106,7 +106,6 @@ public sealed class History<TCommand, TResult>
             HistoryEvent<TCommand, TResult>.OutcomeUnknown => operations[number],
             HistoryEvent<TCommand, TResult>.Rejected => null,
             HistoryEvent<TCommand, TResult>.Invoked => throw Unreachable.Case(currentEvent),
-            _ => throw Unreachable.Case(currentEvent),
         };
     }
 }

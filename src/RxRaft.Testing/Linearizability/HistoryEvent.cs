@@ -3,7 +3,7 @@ namespace RxRaft.Testing;
 /// <summary>An event in the <see cref="History{TCommand, TResult}"/> of a client.</summary>
 /// <typeparam name="TCommand">The commands that clients send.</typeparam>
 /// <typeparam name="TResult">The results that clients receive.</typeparam>
-internal abstract record HistoryEvent<TCommand, TResult>
+internal closed record HistoryEvent<TCommand, TResult>
 {
     private HistoryEvent(int client, TimeSpan at) => (Client, At) = (client, at);
 

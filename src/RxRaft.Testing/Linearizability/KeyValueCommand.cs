@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>A command for a key-value store of strings. Its result is the value before the command, if there was one.</summary>
-internal abstract record KeyValueCommand : ICommand<StringMap, Option<string>>
+internal closed record KeyValueCommand : ICommand<StringMap, Option<string>>
 {
     private KeyValueCommand(string key) => Key = key;
 
@@ -40,6 +40,5 @@ internal abstract record KeyValueCommand : ICommand<StringMap, Option<string>>
         Append(var key, var value) => $"append {key} {value}",
         CompareAndSet(var key, var expected, var value) => $"cas {key} {expected} {value}",
         Delete(var key) => $"delete {key}",
-        _ => throw Unreachable.Case(this),
     };
 }

@@ -27,7 +27,6 @@ internal sealed class KeyValueModel : ISequentialModel<StringMap, KeyValueComman
             KeyValueCommand.CompareAndSet(var key, var expected, var value) =>
                 current == expected ? state.AddOrUpdate(key, value) : state,
             KeyValueCommand.Delete(var key) => state.Remove(key),
-            _ => throw Unreachable.Case(command),
         };
         return (next, current);
     }

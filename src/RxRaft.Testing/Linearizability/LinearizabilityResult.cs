@@ -5,7 +5,7 @@ namespace RxRaft.Testing;
 
 /// <summary>The result of a <see cref="LinearizabilityChecker"/>.</summary>
 [Experimental("RXRAFT001")]
-public abstract record LinearizabilityResult<TCommand, TResult>
+public closed record LinearizabilityResult<TCommand, TResult>
 {
     private LinearizabilityResult() { }
 

@@ -24,7 +24,6 @@ public sealed record Operation<TCommand, TResult>(
         OperationOutcome<TResult>.Returned(var result, var at) =>
             $"client {Client}: {Command} -> {result}, {FormatMilliseconds(InvokedAt)}-{FormatMilliseconds(at)} ms",
         OperationOutcome<TResult>.Unknown => $"client {Client}: {Command} -> unknown, from {FormatMilliseconds(InvokedAt)} ms on",
-        _ => throw Unreachable.Case(Outcome),
     };
 
     private static string FormatMilliseconds(TimeSpan span) =>

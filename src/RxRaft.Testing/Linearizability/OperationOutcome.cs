@@ -2,7 +2,7 @@ namespace RxRaft.Testing;
 
 /// <summary>The outcome of an operation for its client.</summary>
 [Experimental("RXRAFT001")]
-public abstract record OperationOutcome<TResult>
+public closed record OperationOutcome<TResult>
 {
     private OperationOutcome() { }
 

@@ -84,7 +84,6 @@ public static class JournalReplay
             DecodedJournalRecord.Digest digest when state is { } current => ProcessDigest(file, digest, current),
             DecodedJournalRecord.TornEnd torn => new ReplayEvent.Torn(stepNumber, file, torn.Offset, torn.Length),
             DecodedJournalRecord.Step or DecodedJournalRecord.Digest => null,
-            _ => throw Unreachable.Case(record),
         };
 
         /// <summary>Processes the recorded state at the beginning of a file.</summary>

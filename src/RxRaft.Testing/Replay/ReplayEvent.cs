@@ -5,7 +5,7 @@ namespace RxRaft.Testing;
 /// <param name="File">The path of the journal file.</param>
 /// <param name="Offset">The offset of the record in the file, in bytes.</param>
 [Experimental("RXRAFT001")]
-public abstract record ReplayEvent(ulong Number, string File, long Offset)
+public closed record ReplayEvent(ulong Number, string File, long Offset)
 {
     /// <summary>
     /// The replay continues from a recorded state: at the start of the node, or where earlier steps are missing.

@@ -20,7 +20,6 @@ internal static class ReplayTranscript
         ReplayEvent.Stopped e => Seq1(FormatLine(e, e.State.Now, $"{e.State.Self}  stopped in the recorded state")),
         ReplayEvent.Torn e => Seq1(
             TextFormat.Invariant($"{e.Number,8}  torn: the last {e.DiscardedBytes} bytes of {e.File} are incomplete and ignored")),
-        _ => throw Unreachable.Case(replayEvent),
     };
 
     /// <summary>
@@ -72,7 +71,6 @@ internal static class ReplayTranscript
         Input.ResultsDropped dropped => $"{self}  dropped results of the snapshot at {dropped.Index}",
         Input.SnapshotTaken(var snapshot) =>
             TextFormat.Invariant($"{self}  snapshot through {snapshot.LastIncluded} is durable, {snapshot.Size} bytes"),
-        _ => throw Unreachable.Case(input),
     };
 
     private static string FormatAddress(string? address) => address is null ? "" : $" at {address}";
@@ -84,7 +82,6 @@ internal static class ReplayTranscript
         MembershipChange.Remove remove => $"remove {remove.Node}",
         MembershipChange.Replace replace =>
             $"new voters {TextFormat.Nodes(replace.Voters)}, new learners {TextFormat.Nodes(replace.Learners)}",
-        _ => throw Unreachable.Case(change),
     };
 
     private static Seq<string> Describe(ReplayEvent.Stepped stepped)

@@ -148,7 +148,6 @@ internal sealed class RunRecorder
             Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership or Input.Bootstrap or Input.TrustStorage
                 or Input.BeginShutdown or Input.TakeSnapshot or Input.EndPause or Input.FinishUpgrade or Input.AdmitCommands =>
                 Add(new ScheduleEvent.ClientRequest(NextEventNumber, at, id, input)),
-            _ => throw Unreachable.Case(input),
         };
         nodes[id].IsBatchOpen |= nodes[id].CurrentEventNumber >= 0;
     }

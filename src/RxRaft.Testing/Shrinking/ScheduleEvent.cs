@@ -5,7 +5,7 @@ namespace RxRaft.Testing;
 /// An event that is missing in a schedule does not happen: a message without its delivery is lost, the node misses a deadline
 /// without its tick, and a write without its completion stays pending.
 /// </remarks>
-internal abstract record ScheduleEvent
+internal closed record ScheduleEvent
 {
     private ScheduleEvent(int number, TimeSpan at, NodeId node) => (Number, At, Node) = (number, at, node);
 

@@ -75,7 +75,6 @@ internal sealed class ScheduledNode(
             ScheduleEvent.SnapshotFailure failure =>
                 pendingSnapshots.TryDequeue(out _) && ProcessInput(new Input.SnapshotFailed(failure.Problem)),
             ScheduleEvent.ClientRequest request => ProcessInput(request.Input),
-            _ => throw Unreachable.Case(scheduleEvent),
         };
         scheduler.RunAll();
         return isApplied;

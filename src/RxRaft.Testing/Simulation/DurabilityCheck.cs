@@ -34,7 +34,6 @@ internal static class DurabilityCheck
         RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected =>
             durable.Metadata?.Info.StartId == message.Sender.StartId,
         RaftMessage.PreVote or RaftMessage.PreVoteReply => true,            // a pre-vote changes no persistent state
-        _ => throw Unreachable.Case(message),
     };
 
     /// <summary>Returns whether a node would keep, after a crash, the promise on which the leader's lease relies.</summary>

@@ -34,7 +34,6 @@ internal static class MessageSize
         RaftMessage.ReadIndexReply => NumberBytes + FlagBytes + NumberBytes,
         RaftMessage.Forward forward => 4 + forward.Proposals.Sum(proposal => FlagBytes + GetBytes(proposal.Payload)),
         RaftMessage.ForwardReply => 2 * NumberBytes + FlagBytes + NumberBytes,
-        _ => throw Unreachable.Case(message),
     };
 
     private static int GetBytes(AppendResult result) => result switch
@@ -42,7 +41,6 @@ internal static class MessageSize
         AppendResult.Success or AppendResult.Overloaded => NumberBytes,
         AppendResult.Conflict => PositionBytes,
         AppendResult.NeverJoined or AppendResult.StaleTerm or AppendResult.Received => 0,
-        _ => throw Unreachable.Case(result),
     };
 
     private static int GetBytes(LogEntries entries) => entries.IsEmpty ? 0 : toSeq(entries).Sum(GetBytes);
@@ -57,13 +55,11 @@ internal static class MessageSize
         Payload.ClockTick => NumberBytes,
         Payload.OpenSession => 3 * NumberBytes + 4,
         Payload.Configure configure => GetBytes(configure.Configuration),
-        _ => throw Unreachable.Case(payload),
     };
 
     private static int GetBytes(ClusterConfiguration configuration) => FlagBytes + 3 * 4 + configuration switch
     {
         ClusterConfiguration.Simple simple => NumberBytes * (simple.Voters.Count + simple.Learners.Count),
         ClusterConfiguration.Joint joint => NumberBytes * (joint.OldVoters.Count + joint.NewVoters.Count + joint.Learners.Count),
-        _ => throw Unreachable.Case(configuration),
     };
 }

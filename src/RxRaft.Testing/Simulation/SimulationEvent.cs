@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>An event in a <see cref="SimulatedCluster"/>.</summary>
-public abstract record SimulationEvent
+public closed record SimulationEvent
 {
     internal SimulationEvent(TimeSpan at) => At = at;
 

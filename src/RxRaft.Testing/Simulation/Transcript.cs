@@ -51,7 +51,6 @@ public static class Transcript
         RaftMessage.ReadIndexReply m => $" {m.Round}, {m.Index.Match(index => $"commit index {index}", "not available")}",
         RaftMessage.Forward m => $", {string.Join(' ', m.Proposals.Map(proposal => proposal.Request))}",
         RaftMessage.ForwardReply m => $", {m.Request}: {m.Outcome}",
-        _ => throw Unreachable.Case(message),
     };
 
     /// <summary>Formats a time with three decimal places, such as <c>1234.567 ms</c>.</summary>
@@ -73,7 +72,6 @@ public static class Transcript
         SimulationEvent.Sent e when messages => Seq1($"{e.From} -> {e.To}  {Describe(e.Message)}"),
         SimulationEvent.Lost e when messages => Seq1($"{e.From} -x {e.To}  {Describe(e.Message)} lost: {Describe(e.Cause)}"),
         SimulationEvent.Sent or SimulationEvent.Lost or SimulationEvent.Delivered => [],
-        _ => throw Unreachable.Case(currentEvent),
     };
 
     private static string DescribeLeases(LeaseReport leases) => leases == default
@@ -92,7 +90,6 @@ public static class Transcript
         AppendResult.Conflict conflict => $"conflict, may match up to {conflict.Hint}",
         AppendResult.StaleTerm => "stale term",
         AppendResult.Received => "received",
-        _ => throw Unreachable.Case(result),
     };
 
     private static string Describe(LossCause cause) => cause switch
@@ -100,6 +97,5 @@ public static class Transcript
         LossCause.RandomLoss => "random loss",
         LossCause.LinkBlocked => "link blocked",
         LossCause.NodeDown => "node not running",
-        _ => throw Unreachable.Case(cause),
     };
 }

@@ -102,7 +102,6 @@ internal static class LogCommand
         Payload.ClaimStream claim => (claim.Forgets ? "forget-stream" : "claim-stream", $"session {claim.Session}"),
         Payload.ClockTick => ("clock-tick", ""),
         Payload.CheckState => ("check-state", ""),
-        _ => throw Unreachable.Case(entry.Payload),
     };
 
     private static string FormatCommand(ReadOnlySpan<byte> bytes) =>

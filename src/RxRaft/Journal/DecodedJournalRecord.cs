@@ -4,7 +4,7 @@ namespace RxRaft.Recording;
 
 /// <summary>A record that was read from a journal file.</summary>
 /// <param name="Offset">The offset of the record in the file, in bytes.</param>
-internal abstract record DecodedJournalRecord(long Offset)
+internal closed record DecodedJournalRecord(long Offset)
 {
     /// <summary>The state from which the following steps continue.</summary>
     public sealed record Checkpoint(long Offset, Journals.Checkpoint Message, NodeState State) : DecodedJournalRecord(Offset);

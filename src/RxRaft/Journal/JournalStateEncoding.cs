@@ -67,6 +67,5 @@ internal static class JournalStateEncoding
         Role.PreCandidate => 1,
         Role.Candidate => 2,
         Role.Leader => 3,
-        _ => throw Unreachable.Case(role),
     };
 }

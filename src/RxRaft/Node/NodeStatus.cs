@@ -99,7 +99,6 @@ public sealed record NodeStatus
         Protocol.Role.PreCandidate => NodeRole.PreCandidate,
         Protocol.Role.Candidate => NodeRole.Candidate,
         Protocol.Role.Leader => NodeRole.Leader,
-        _ => throw Unreachable.Case(state.Role),
     };
 }
 

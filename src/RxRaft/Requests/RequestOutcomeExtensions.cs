@@ -38,7 +38,6 @@ internal static class RequestOutcomeExtensions
         RequestOutcome.Busy(var limit) => new(RequestFailure.Unavailable, $"The node has reached {limit}: try again"),
         RequestOutcome.Unknown => new(RequestFailure.Unknown,
             "The request was interrupted or not confirmed in time, so the outcome is unknown: look at the status before you try again"),
-        _ => throw Unreachable.Case(outcome),
     };
 
     /// <exception cref="RaftRequestException">The request of an operator has not succeeded.</exception>

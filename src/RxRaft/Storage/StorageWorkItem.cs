@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Storage;
 
 /// <summary>An operation that the storage thread executes, in the order of the requests.</summary>
-internal abstract record StorageWorkItem
+internal closed record StorageWorkItem
 {
     private StorageWorkItem() { }
 
@@ -52,6 +52,5 @@ internal abstract record StorageWorkItem
         PersistChange persist => persist.Subscriber,
         WriteSnapshotChunk write => write.Subscriber,
         RecoverState => throw new InvalidOperationException($"{nameof(RecoverState)} has no observer"),
-        _ => throw Unreachable.Case(this),
     };
 }

@@ -33,6 +33,9 @@ public sealed class ShapeTests
         ["omitted nulls"] = WithOptions(Preferences.Cleared, new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull }),
         ["omitted defaults"] = WithOptions(Preferences.Cleared, new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault }),
         ["policy for keys"] = WithOptions(IndexBy("Ada"), new() { DictionaryKeyPolicy = JsonNamingPolicy.CamelCase }, ShowItems),
+        ["closed record"] = Plain<Payment>(new Payment.Card("4242")),
+        ["closed record with inferred cases"] = Converted<Delivery>(new Delivery.Post("Elm"), new() { InferClosedTypePolymorphism = true }),
+        ["closed record that infers its cases"] = Plain<Wrapping>(new Wrapping.Paper("red")),
         ["frozen set"] = Plain(FrozenSet.Create(1, 2), ShowItems),
         ["dictionary by record"] = Plain(ImmutableDictionary<OrderId, int>.Empty.Add(Order, 1).Add(new(8), 2), ShowItems),
         ["dictionary by tuple"] = Plain<IReadOnlyDictionary<(int, string), int>>(IndexBy((7, "a")), ShowItems),
@@ -165,6 +168,23 @@ public sealed class ShapeTests
     }
 
     private union NumberOrText(int, string);
+
+    [JsonDerivedType(typeof(Card), "card")]
+    internal closed record Payment
+    {
+        public sealed record Card(string Number) : Payment;
+    }
+
+    internal closed record Delivery
+    {
+        public sealed record Post(string Street) : Delivery;
+    }
+
+    [JsonPolymorphic(InferClosedTypePolymorphism = true)]
+    internal closed record Wrapping
+    {
+        public sealed record Paper(string Color) : Wrapping;
+    }
 
     private sealed record Shape<T>(T Value, Func<T, string> Show, bool IsMutable, JsonSerializerOptions? Options) : IShape
     {

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace RxRaft.Coordination;
 
 /// <summary>What happens to a <see cref="JobState"/>.</summary>
-internal abstract record JobInput
+internal closed record JobInput
 {
     private JobInput() { }
 
@@ -33,7 +33,7 @@ internal abstract record JobInput
 /// <summary>What an operator can do with a job that exists.</summary>
 [JsonDerivedType(typeof(Run), "run"), JsonDerivedType(typeof(Skip), "skip")]
 [JsonDerivedType(typeof(Pause), "pause"), JsonDerivedType(typeof(Resume), "resume")]
-internal abstract record JobAction
+internal closed record JobAction
 {
     private JobAction() { }
 
@@ -49,7 +49,7 @@ internal abstract record JobAction
 }
 
 /// <summary>What a <see cref="JobState"/> has decided, besides its own change.</summary>
-internal abstract record JobEffect
+internal closed record JobEffect
 {
     private JobEffect() { }
 

@@ -55,7 +55,6 @@ public sealed record JobRecord
         JobReason.Missed => "skipped (missed)",
         JobReason.Paused => $"skipped (paused by {Author})",
         JobReason.Operator => $"skipped (by {Author})",
-        _ => throw Unreachable.Case(Reason),
     };
 }
 

@@ -34,7 +34,6 @@ internal static class JobReducer
 
             // A clone that ran its jobs would send the real invoices again.
             JobInput.Restored(var isClone) => current.LoseOwner(hasCrashed: false).Then(one => isClone ? one.Pause(CloneAuthor) : one),
-            _ => throw Unreachable.Case(input),
         };
         var dueSince = state.IsDue ? Dates.Min(state.DueSince ?? now, now) : default(DateTimeOffset?);
         return new(state with { Version = job.Version + 1, DueSince = dueSince }, effects);
@@ -134,7 +133,6 @@ internal static class JobReducer
             AttemptOutcome.Failed when job.IsRunning => ended.Fail(report.Error, hasCrashed: false).With(new JobEffect.Move()),
             AttemptOutcome.Failed => ended.Fail(report.Error, hasCrashed: false),
             AttemptOutcome.Interrupted => ended,
-            _ => throw Unreachable.Case(report.Outcome),
         };
     }
 
@@ -212,7 +210,6 @@ internal static class JobReducer
         },
         JobAction.Skip(var occurrence, var before) =>
             job.PassSkipped(before).Then(one => one.SkipOne(occurrence.ToUnixTimeSeconds(), author)),
-        _ => throw Unreachable.Case(action),
     };
 
     /// <remarks>A running attempt continues. Its retries wait for the end of the pause.</remarks>

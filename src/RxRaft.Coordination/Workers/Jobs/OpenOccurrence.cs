@@ -98,6 +98,5 @@ internal readonly record struct JobTotals(long Completed, long GivenUp, long Ski
         JobOutcome.Completed => this with { Completed = Completed + record.Count },
         JobOutcome.GivenUp => this with { GivenUp = GivenUp + record.Count },
         JobOutcome.Skipped => this with { Skipped = Skipped + record.Count },
-        _ => throw Unreachable.Case(record.Outcome),
     };
 }

@@ -43,7 +43,7 @@ internal enum LinkOrigin
 }
 
 /// <summary>The condition of a <see cref="ClientLink"/>.</summary>
-internal abstract record LinkCondition
+internal closed record LinkCondition
 {
     private LinkCondition() { }
 
@@ -70,7 +70,6 @@ internal sealed record ClientLink(long Id, string Address, LinkOrigin Origin, Li
         LinkCondition.Open open => Some(open.Status),
         LinkCondition.Foreign foreign => Some(foreign.Status),
         LinkCondition.Connecting or LinkCondition.Failed => None,
-        _ => throw Unreachable.Case(Condition),
     };
 
     /// <summary>What was last reported about it, unless it is open.</summary>

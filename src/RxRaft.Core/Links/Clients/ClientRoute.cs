@@ -4,7 +4,7 @@ using Next = RxRaft.Decision<RxRaft.Links.ClientRoute, RxRaft.Links.RouteEffect>
 namespace RxRaft.Links;
 
 /// <summary>What happens to a <see cref="ClientRoute"/>.</summary>
-internal abstract record RouteInput
+internal closed record RouteInput
 {
     private RouteInput() { }
 
@@ -16,7 +16,7 @@ internal abstract record RouteInput
 }
 
 /// <summary>What a <see cref="ClientRoute"/> wants done.</summary>
-internal abstract record RouteEffect
+internal closed record RouteEffect
 {
     private RouteEffect() { }
 
@@ -137,7 +137,6 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
         RouteInput.Tick => ReviewIfDue(now).Then(route => now < route.NextProbes ? route : route.Probe(now)),
         RouteInput.LinkChanged(var id, var condition) =>
             Links.Find(link => link.Id == id).Case is ClientLink changed ? OnChange(changed, condition) : this,
-        _ => throw Unreachable.Case(input),
     };
 
     private Next OnChange(ClientLink link, LinkCondition condition)
@@ -153,7 +152,6 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
         Open(var status) when !Cluster.Includes(status) => new Foreign(status, IsConnected: true, link.Problem),
         Foreign(var status, IsConnected: true, _) when Cluster.Includes(status) => new Open(status),
         Connecting or Open or Foreign or Failed => condition,
-        _ => throw Unreachable.Case(condition),
     };
 
     private Next ClassifyAll() => new Next(this).ThenEach(

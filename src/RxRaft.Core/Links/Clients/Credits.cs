@@ -3,7 +3,7 @@ using Next = RxRaft.Decision<RxRaft.Links.Credits, RxRaft.Links.CreditEffect>;
 namespace RxRaft.Links;
 
 /// <summary>What happens to the <see cref="Credits"/> of a client.</summary>
-internal abstract record CreditInput
+internal closed record CreditInput
 {
     private CreditInput() { }
 

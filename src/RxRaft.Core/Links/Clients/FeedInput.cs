@@ -1,7 +1,7 @@
 namespace RxRaft.Links;
 
 /// <summary>What happens to a <see cref="FeedRoute"/>.</summary>
-internal abstract record FeedInput
+internal closed record FeedInput
 {
     private FeedInput() { }
 
@@ -28,7 +28,7 @@ internal abstract record FeedInput
 }
 
 /// <summary>What a <see cref="FeedRoute"/> wants done.</summary>
-internal abstract record FeedEffect
+internal closed record FeedEffect
 {
     private FeedEffect() { }
 

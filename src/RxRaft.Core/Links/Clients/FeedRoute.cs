@@ -5,7 +5,7 @@ using Next = RxRaft.Decision<RxRaft.Links.FeedRoute, RxRaft.Links.FeedEffect>;
 namespace RxRaft.Links;
 
 /// <summary>The phases of a <see cref="FeedRoute"/>.</summary>
-internal abstract record FeedPhase
+internal closed record FeedPhase
 {
     private FeedPhase() { }
 
@@ -42,7 +42,6 @@ internal sealed record FeedRoute(ClientRoute Route, TimeSpan MaxSilence, Randomn
     {
         BackingOff backoff => Unread > 0 ? MonotonicTime.Never : backoff.Until,
         Receiving receiving => receiving.NextCheck,
-        _ => throw Unreachable.Case(Phase),
     };
 
     private FeedPhase Phase { get; init; } = new BackingOff(MonotonicTime.Zero);

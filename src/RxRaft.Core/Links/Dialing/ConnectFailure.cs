@@ -44,7 +44,6 @@ internal sealed record ConnectFailure(ConnectStep Step, HostAddress Target, Conn
             ConnectStep.Tcp => "TCP handshake",
             ConnectStep.Tls => "TLS handshake",
             ConnectStep.Hello => "RxRaft handshake",
-            _ => throw Unreachable.Case(Step),
         };
         return namesTarget && !Target.IsName ? $"{step} with {Target}: {Message}" : $"{step}: {Message}";
     }

@@ -1,7 +1,7 @@
 namespace RxRaft.Links;
 
 /// <summary>What happens to <see cref="Dialing"/>.</summary>
-internal abstract record DialInput
+internal closed record DialInput
 {
     private DialInput() { }
 
@@ -43,7 +43,7 @@ internal abstract record DialInput
 }
 
 /// <summary>What <see cref="Dialing"/> wants done.</summary>
-internal abstract record DialEffect
+internal closed record DialEffect
 {
     private DialEffect() { }
 

@@ -63,7 +63,6 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
         DialInput.StepBegan(var socket, var step) => InRace(socket, race => Set(race.OnStep(socket.Target, step, now))),
         DialInput.Succeeded(var socket) => InRace(socket, race => OnSucceeded(race, socket, now)),
         DialInput.Failed(var socket, var failure) => InRace(socket, race => OnFailure(race.Id, failure, now)),
-        _ => throw Unreachable.Case(input),
     };
 
     /// <remarks>Only tentative handshakes may overlap. The first one with an IP address is not, which saves it a round trip.</remarks>

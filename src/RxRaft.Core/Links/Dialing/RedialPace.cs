@@ -95,7 +95,6 @@ internal sealed record RedialPace(DialOptions Options, Randomness Random)
 
         // These persist, and each attempt costs the other side a log message, or the name server a query.
         ConnectError.Closed or ConnectError.NotFound or ConnectError.Rejected => BackOff(now),
-        _ => throw Unreachable.Case(error),
     };
 
     private RedialPace BackOff(MonotonicTime now)

@@ -3,7 +3,7 @@ using Next = RxRaft.Decision<RxRaft.Links.InboundLink, RxRaft.Links.InboundEffec
 namespace RxRaft.Links;
 
 /// <summary>What happens to an <see cref="InboundLink"/>.</summary>
-internal abstract record InboundInput
+internal closed record InboundInput
 {
     private InboundInput() { }
 
@@ -14,7 +14,7 @@ internal abstract record InboundInput
 }
 
 /// <summary>What an <see cref="InboundLink"/> wants done.</summary>
-internal abstract record InboundEffect
+internal closed record InboundEffect
 {
     private InboundEffect() { }
 
@@ -39,7 +39,6 @@ internal sealed record InboundLink(LinkOptions Options, Liveness Liveness) : IRe
     {
         InboundInput.Tick(var traffic) => OnSample(traffic, now),
         InboundInput.FrameBegan => this with { Liveness = Liveness.WithInterval(Options.KeepAliveInterval, now) },
-        _ => throw Unreachable.Case(input),
     };
 
     private Next OnSample(Traffic traffic, MonotonicTime now)

@@ -1,7 +1,7 @@
 namespace RxRaft.Links;
 
 /// <summary>What happens to a <see cref="PeerLink"/>. All traffic is that of the current connection.</summary>
-internal abstract record LinkInput
+internal closed record LinkInput
 {
     private LinkInput() { }
 
@@ -28,7 +28,7 @@ internal abstract record LinkInput
 }
 
 /// <summary>What a <see cref="PeerLink"/> wants done.</summary>
-internal abstract record LinkEffect
+internal closed record LinkEffect
 {
     private LinkEffect() { }
 

@@ -6,7 +6,7 @@ using Next = RxRaft.Decision<RxRaft.Links.PeerLink, RxRaft.Links.LinkEffect>;
 namespace RxRaft.Links;
 
 /// <summary>The phases of a <see cref="PeerLink"/>.</summary>
-internal abstract record LinkPhase
+internal closed record LinkPhase
 {
     private LinkPhase() { }
 
@@ -45,7 +45,6 @@ internal sealed record PeerLink(NodeId Peer, LinkOptions Options) : IReducer<Pee
         Connected link => link.Current.Deadline,
         Replacing link => link.Current.Deadline,
         Draining link => link.Until,
-        _ => throw Unreachable.Case(Phase),
     };
 
     private PeerLoss Loss { get; init; } = new();

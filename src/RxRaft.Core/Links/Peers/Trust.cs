@@ -1,7 +1,7 @@
 namespace RxRaft.Links;
 
 /// <summary>What has become of the certificates of a connection since its handshake. TLS itself never checks them again.</summary>
-internal abstract record Trust
+internal closed record Trust
 {
     private Trust() { }
 

@@ -104,7 +104,6 @@ internal static class PreVotePhase
         PreCandidate preCandidate => CreateUndecidedReason(state.CurrentTerm.Next, preCandidate.Votes),
         Candidate candidate => CreateUndecidedReason(state.CurrentTerm, candidate.Votes),
         Leader => throw Unreachable.Case(state.Role),
-        _ => throw Unreachable.Case(state.Role),
     };
 
     private static Reason.CampaignUndecided CreateUndecidedReason(Term term, Map<Ascending<NodeId>, NodeId, bool> votes) =>

@@ -59,7 +59,6 @@ internal static class Terms
             RaftMessage.PreVote => throw Unreachable.Case(message),     // Raft handles it for every term
             RaftMessage.ReadClock or RaftMessage.ReadClockReply => throw Unreachable.Case(message),
             RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected => throw Unreachable.Case(message),
-            _ => throw Unreachable.Case(message),
         };
     }
 

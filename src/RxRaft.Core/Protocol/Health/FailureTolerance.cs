@@ -99,6 +99,5 @@ internal sealed record FailureTolerance(
         VoterProblem.Damaged => "has a damaged log, and could not start again",
         VoterProblem.Slow => "runs, but is too slow to report its status",
         VoterProblem.Partitioned => $"cannot reach {TextFormat.Nodes(MissingLinks.Find(voter).IfNone(NodeSet.Empty))}",
-        _ => throw Unreachable.Case(problem),
     };
 }

@@ -151,7 +151,6 @@ internal static class LeaderFitness
 
             // Indexes cannot show this: under full load, a follower that is only a little faster gets just as far ahead.
             Impairment.SaturatedStateMachine => wouldStay && isAhead && follower.Load == StateMachineLoad.Low,
-            _ => throw Unreachable.Case(impairment),
         };
     }
 
@@ -167,6 +166,5 @@ internal static class LeaderFitness
         Impairment.StuckWork => "its leader work ignores its cancellation",
         Impairment.SaturatedStateMachine => "its state machine is far slower",
         Impairment.None => throw Unreachable.Case(impairment),
-        _ => throw Unreachable.Case(impairment),
     };
 }

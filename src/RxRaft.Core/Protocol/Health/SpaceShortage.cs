@@ -132,7 +132,6 @@ internal static class SpaceShortage
         Shortage.FullState => Severity.FullState,
         Shortage.Disk or Shortage.FullLog => Severity.OnReserve,
         Shortage.CriticalDisk or Shortage.CriticalLog => Severity.Critical,
-        _ => throw Unreachable.Case(shortage),
     };
 
     private static bool IsWorse(Shortage shortage, Shortage other) => GetSeverity(shortage) > GetSeverity(other);

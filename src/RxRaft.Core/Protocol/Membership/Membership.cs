@@ -68,7 +68,6 @@ internal static class Membership
             Simple simple => leader.Requests.Change.Case is PendingMembershipChange change
                 ? ContinueChange(state, leader, simple, change)
                 : state.ToTransition(),
-            _ => throw Unreachable.Case(state.Configuration),
         };
     }
 

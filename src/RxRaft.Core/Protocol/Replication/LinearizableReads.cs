@@ -28,7 +28,6 @@ internal static class LinearizableReads
                     },
                 })),
         Follower or PreCandidate or Candidate => state.Answer(requests, new RequestOutcome.NotLeader(state.LeaderId)),
-        _ => throw Unreachable.Case(state.Role),
     };
 
     /// <summary>Handles a follower's request for the read index.</summary>

@@ -58,7 +58,6 @@ internal static class ProgressTracker
                 SnapshotInstallation.StartInstall(state, answered),
             AppendResult.NeverJoined => ReplicateAfter(state, answered, LogIndex.Zero),
             AppendResult.StaleTerm or AppendResult.Received => answered,        // no information about the log
-            _ => throw Unreachable.Case(reply.Result),
         };
         return updated.Applied == reply.Applied ? updated : updated with { Applied = reply.Applied };
     }
@@ -69,7 +68,6 @@ internal static class ProgressTracker
         FollowerProgress.Probe probe => probe.NextIndex,
         FollowerProgress.Replicate replicate => replicate.NextIndex,
         FollowerProgress.Install or FollowerProgress.Excluded => follower.MatchIndex.Next,
-        _ => throw Unreachable.Case(follower),
     };
 
     private static FollowerProgress OnSuccess(NodeState state, FollowerProgress follower, LogIndex matchIndex)
@@ -87,7 +85,6 @@ internal static class ProgressTracker
                 InflightAppends = RemoveAcknowledged(replicate.InflightAppends, matchIndex),
             },
             FollowerProgress.Install or FollowerProgress.Excluded => follower,
-            _ => throw Unreachable.Case(follower),
         };
     }
 

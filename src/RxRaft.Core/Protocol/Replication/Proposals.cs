@@ -23,7 +23,6 @@ internal static class Proposals
             ForwardOrAnswer(state, leader, Proposal.Unpack(proposals)),
         Follower or PreCandidate or Candidate =>
             AnswerAll(state, None, proposals, new RequestOutcome.NotLeader(state.LeaderId)),
-        _ => throw Unreachable.Case(state.Role),
     };
 
     /// <summary>Handles proposals that a follower has forwarded.</summary>

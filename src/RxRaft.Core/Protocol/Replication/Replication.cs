@@ -155,7 +155,6 @@ internal static class Replication
                 ReportIfMatched(state, follower, before, after)
                     .Then(Membership.AdvanceChange)                     // its reachability check may wait for this reply
                     .Then(MetadataUpdates.UpdateIfIdle),
-            _ => throw Unreachable.Case(after),
         };
     }
 
@@ -210,7 +209,6 @@ internal static class Replication
             FollowerProgress.Replicate replicate => PrepareNextAppend(state, round, replicate),
             FollowerProgress.Install => (CreateAppend(state, round, LogPosition.Zero, []), progress),   // heartbeat only
             FollowerProgress.Excluded => (null, progress),
-            _ => throw Unreachable.Case(progress),
         };
 
     private static (AppendEntries, FollowerProgress) PrepareNextAppend(

@@ -11,7 +11,7 @@ internal sealed record OutboxView<T>(DateTimeOffset WallClock, Option<Outbox<T>>
 internal sealed record OutboxInput<T>(OutboxEvent Event, OutboxView<T> View);
 
 /// <summary>The cause of a step of an <see cref="OutboxSchedule{T}"/>.</summary>
-internal abstract record OutboxEvent
+internal closed record OutboxEvent
 {
     private OutboxEvent() { }
 
@@ -36,7 +36,7 @@ internal abstract record OutboxEvent
 }
 
 /// <summary>What an <see cref="OutboxSchedule{T}"/> has decided.</summary>
-internal abstract record OutboxEffect<T>
+internal closed record OutboxEffect<T>
 {
     private OutboxEffect() { }
 

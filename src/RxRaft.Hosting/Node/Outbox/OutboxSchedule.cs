@@ -99,7 +99,6 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
         OutboxEvent.HandOverChanged(var isHandingOver) => this with { IsHandingOver = isHandingOver },
         OutboxEvent.Closed => this with { IsClosed = true },
         OutboxEvent.Tick or OutboxEvent.AttemptEnded => this,
-        _ => throw Unreachable.Case(cause),
     };
 
     private OutboxSchedule<T> Observe(OutboxView<T> view) =>

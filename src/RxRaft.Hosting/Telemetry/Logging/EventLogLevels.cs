@@ -44,7 +44,6 @@ internal static class EventLogLevels
             or Reason.EntriesDeleted or Reason.NextIndexDecreased or Reason.EntriesRejected or Reason.SnapshotStarted
             or Reason.LogCompacted or Reason.SnapshotIgnored or Reason.ProposalsRejected => LogLevel.Debug,
 
-        _ => throw Unreachable.Case(reason),
     };
 
     public static LogLevel GetLevel(TransportEvent transportEvent) => transportEvent switch
@@ -56,6 +55,5 @@ internal static class EventLogLevels
         TransportEvent.CertificatesRenewed => LogLevel.Information,
         TransportEvent.CertificateProblem problem => problem.PreventsConnections ? LogLevel.Error : LogLevel.Warning,
         TransportEvent.OperationFailed => LogLevel.Error,
-        _ => throw Unreachable.Case(transportEvent),
     };
 }

@@ -21,7 +21,6 @@ internal readonly record struct TransportEventText(TransportEvent Event)
         TransportEvent.CertificateProblem e => $"{e.Detail}",
         TransportEvent.OperationFailed e => $"Failed to {e.Operation}: {e.Detail}",
         TransportEvent.EventsSuppressed e => TextFormat.Invariant($"Too many events, not logged: {e.Count}"),
-        _ => throw Unreachable.Case(Event),
     };
 
     private static string FormatDirection(ConnectionDirection direction) =>

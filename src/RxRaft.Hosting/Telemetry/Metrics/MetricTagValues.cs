@@ -41,7 +41,6 @@ internal static class MetricTagValues
         RequestOutcome<TResult>.SessionExpired => SessionExpired,
         RequestOutcome<TResult>.Failed => Failed,
         RequestOutcome<TResult>.ResultLost => ResultLost,
-        _ => throw Unreachable.Case(outcome),
     };
 
     /// <summary>The tag for a read that has ended. An exception of the application's function is no failure of the cluster.</summary>

@@ -65,7 +65,6 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster)
     {
         ClusterConfiguration.Simple simple => simple.Voters.IsEmpty || simple.Voters.Count >= 3,
         ClusterConfiguration.Joint joint => joint.OldVoters.Count >= 3 && joint.NewVoters.Count >= 3,
-        _ => throw Unreachable.Case(configuration),
     };
 
     private sealed class StorageLoss(NodeId node)

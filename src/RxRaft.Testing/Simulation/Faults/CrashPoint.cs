@@ -18,6 +18,5 @@ public readonly record struct CrashPoint(long EffectNumber, CrashMoment Moment)
         CrashMoment.BeforeEffect => TextFormat.Invariant($"before effect {EffectNumber}"),
         CrashMoment.WriteLost => TextFormat.Invariant($"in effect {EffectNumber}, a write that is lost"),
         CrashMoment.WriteCompleted => TextFormat.Invariant($"in effect {EffectNumber}, a write that is durable but not reported"),
-        _ => throw Unreachable.Case(Moment),
     };
 }

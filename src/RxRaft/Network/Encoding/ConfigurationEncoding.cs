@@ -11,7 +11,6 @@ internal static class ConfigurationEncoding
         {
             ClusterConfiguration.Simple(var voters, var learners) => (voters, NodeSet.Empty, learners),
             ClusterConfiguration.Joint(var oldVoters, var nextVoters, var learners) => (oldVoters, nextVoters, learners),
-            _ => throw Unreachable.Case(configuration),
         };
 
     /// <summary>Creates a configuration from received members.</summary>

@@ -29,7 +29,6 @@ internal static class ControlMessageWriter
         RaftMessage.ReadIndexReply => Kind.ReadIndexReply,
         RaftMessage.Forward => Kind.Forward,
         RaftMessage.ForwardReply => Kind.ForwardReply,
-        _ => throw Unreachable.Case(message),
     };
 
     /// <summary>Converts a message, without its attachment.</summary>
@@ -59,7 +58,6 @@ internal static class ControlMessageWriter
         RaftMessage.ReadIndexReply reply => ToProto(reply),
         RaftMessage.ForwardReply reply => ToProto(reply),
         RaftMessage.AppendEntries or RaftMessage.AppendEntriesReply or RaftMessage.Forward => throw Unreachable.Case(message),
-        _ => throw Unreachable.Case(message),
     };
 
     private static Proto.LeaseReport? ToProto(LeaseReport report) =>
@@ -144,7 +142,6 @@ internal static class ControlMessageWriter
         RequestOutcome.Busy(var limit) => (OutcomeKind.Busy, None, limit),
         RequestOutcome.Unknown => (OutcomeKind.Unknown, None, ""),
         RequestOutcome.Rejected(_, var reason) => (OutcomeKind.Rejected, None, reason),
-        _ => throw Unreachable.Case(outcome),
     };
 
     private static Proto.Position ToProto(LogPosition position) =>

@@ -115,6 +115,5 @@ internal sealed class MessageWriter(int maximum)
         AppendResult.NeverJoined => (Result.NeverJoined, 0, 0),
         AppendResult.StaleTerm => (Result.StaleTerm, 0, 0),
         AppendResult.Received => (Result.Received, 0, 0),
-        _ => throw Unreachable.Case(result),
     };
 }

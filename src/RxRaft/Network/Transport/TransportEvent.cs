@@ -8,7 +8,7 @@ namespace RxRaft.Transport;
 /// counted.
 /// </remarks>
 [Experimental("RXRAFT001")]
-public abstract record TransportEvent
+public closed record TransportEvent
 {
     private TransportEvent() { }
 

@@ -34,7 +34,6 @@ internal sealed class EffectInterpreter(
         Effect.RestoreSnapshot(var snapshot) => RestoreSnapshot(snapshot),
         Effect.StopApplying(var problem) => EnqueueStateMachineWork(new StateMachineWorkItem.Stop(problem)),
         Effect.Answer(var request, var outcome) => AnswerRequest(request, outcome),
-        _ => throw Unreachable.Case(effect),
     };
 
     /// <summary>Emits <see cref="Input.Persisted"/> and completes at the first value of a write. Fails if it has no value.</summary>

@@ -194,7 +194,7 @@ internal sealed class InputQueue(IScheduler scheduler)
         }
     }
 
-    private abstract record Item
+    private closed record Item
     {
         private Item() { }
 

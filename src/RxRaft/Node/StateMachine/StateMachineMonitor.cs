@@ -107,7 +107,6 @@ internal sealed class StateMachineMonitor(
         StateMachineWorkItem.TakeSnapshot(var last, _) => new(new(last.Index, $"the start of the snapshot at {last}")),
         StateMachineWorkItem.Restore(var snapshot, var bytes) =>
             new(new(snapshot.LastIncluded.Index, DescribeRestore(snapshot, bytes)) { IsExpected = true }),
-        var other => throw Unreachable.Case(other),
     };
 
     private StrongBox<StalledWork?> DescribeEntry(LogEntry entry)

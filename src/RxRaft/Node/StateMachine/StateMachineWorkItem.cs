@@ -3,7 +3,7 @@ using System.IO;
 namespace RxRaft;
 
 /// <summary>Work for a node's state machine. Work items are processed in order.</summary>
-internal abstract record StateMachineWorkItem
+internal closed record StateMachineWorkItem
 {
     private StateMachineWorkItem() { }
 

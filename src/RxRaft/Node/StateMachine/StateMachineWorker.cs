@@ -97,7 +97,6 @@ internal sealed class StateMachineWorker(
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
         StateMachineWorkItem.CheckTimers => default,
         StateMachineWorkItem.TakeSnapshot(var last, var configuration) => StartSnapshot(last, configuration, laterResults),
-        _ => throw Unreachable.Case(item),
     };
 
     private Seq<Input> Apply(StateMachineWorkItem.Apply item, IObserver<Input> laterResults)

@@ -2,7 +2,7 @@ namespace RxRaft;
 
 /// <summary>An item of the change feed: a <see cref="Reset"/>, an <see cref="Applied"/> command, or <see cref="CaughtUp"/>.</summary>
 /// <typeparam name="TState">The state of the state machine.</typeparam>
-public abstract record FeedItem<TState>
+public closed record FeedItem<TState>
 {
     private FeedItem() { }
 

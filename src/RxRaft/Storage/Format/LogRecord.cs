@@ -1,7 +1,7 @@
 namespace RxRaft.Storage;
 
 /// <summary>A record of the log. Each frame contains one or more records.</summary>
-internal abstract record LogRecord
+internal closed record LogRecord
 {
     private LogRecord() { }
 

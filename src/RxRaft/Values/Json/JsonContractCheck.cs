@@ -138,7 +138,7 @@ internal sealed class JsonContractCheck
         : type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(MemberInfo)) ? "is code, not data: use a name or an enum"
         : null;
 
-    /// <remarks>System.Text.Json 11 writes no name for the case of a C# union. Version 10 cannot read either kind.</remarks>
+    /// <remarks>System.Text.Json 11 writes no name for the case of a C# union.</remarks>
     private static string? FindUnsupportedUnion(Type type) =>
         LanguageTypes.IsCSharpUnion(type)
             ? $"is the union {type.Name}, whose case would be stored without a name, so another release could read it as another case: "

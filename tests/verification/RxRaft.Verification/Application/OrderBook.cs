@@ -22,7 +22,7 @@ internal enum BookBugs { None = 0, TimerLoops = 1, TimerThrows = 2, MarkSentThro
 internal sealed record Reminder(long Order, TimeSpan At, DateTimeOffset Date);
 
 /// <summary>Each command returns the number of orders.</summary>
-internal abstract record BookCommand : ICommand<Book, long>
+internal closed record BookCommand : ICommand<Book, long>
 {
     public (Book, long) Apply(Book book, ApplyContext context)
     {

@@ -31,7 +31,6 @@ internal sealed class ClockAbstraction(ProtocolOptions settings, bool hasTransfe
         MessageDelay.InTime => ReferenceTime,
         MessageDelay.AfterMinElectionTimeout => minElectionDeadline,
         MessageDelay.AfterForwardingTimeout => electionDeadline,
-        _ => throw Unreachable.Case(delay),
     };
 
     /// <summary>Returns the node's time when this deadline expires.</summary>
@@ -42,7 +41,6 @@ internal sealed class ClockAbstraction(ProtocolOptions settings, bool hasTransfe
         DeadlineKind.HeartbeatAndRequestTimeout => requestDeadline,
         DeadlineKind.OldLease => oldLeaseDeadline,
         DeadlineKind.Discovery => ReferenceTime,
-        _ => throw Unreachable.Case(deadline),
     };
 
     /// <summary>Makes the search for the cluster due, if the node searches.</summary>
@@ -118,7 +116,6 @@ internal sealed class ClockAbstraction(ProtocolOptions settings, bool hasTransfe
                 Transfer = leader.Requests.Transfer.Map(transfer => transfer with { Deadline = requestDeadline }),
             },
         },
-        _ => throw Unreachable.Case(role),
     };
 
     private ForwardedRequests Normalize(ForwardedRequests forwarded) => ReferenceEquals(forwarded, ForwardedRequests.Empty)

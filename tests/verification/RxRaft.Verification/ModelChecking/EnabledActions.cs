@@ -81,7 +81,6 @@ internal sealed class EnabledActions(NodeRunner nodeRunner, CheckOptions options
                 DeadlineKind.QuorumContact => (faultCounters & 0xFF) < bounds.Timeouts,
                 DeadlineKind.OldLease => true,
                 DeadlineKind.Discovery => (identityCounters & 0xFF) < bounds.Discoveries,
-                _ => throw Unreachable.Case(deadline),
             };
             if (isWithinBounds) successors.TryAction(new ModelAction(node, ActionKind.ExpireDeadline, (int)deadline, false, -1), -1);
         }

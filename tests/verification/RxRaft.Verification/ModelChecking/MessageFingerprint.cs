@@ -38,7 +38,6 @@ internal static class MessageFingerprint
             RaftMessage.Forward m => fingerprint.AddWord(12UL)
                 .AddOrdered(m.Proposals, static (builder, proposal) => builder.AddRequestId(proposal.Request)),
             RaftMessage.ForwardReply m => fingerprint.AddWord(13UL).AddRequestId(m.Request).AddWord(GetNumber(m.Outcome)),
-            _ => throw Unreachable.Case(message.Body),
         };
     }
 
@@ -53,7 +52,6 @@ internal static class MessageFingerprint
         AppendResult.NeverJoined => fingerprint.AddWord(4UL),
         AppendResult.StaleTerm => fingerprint.AddWord(5UL),
         AppendResult.Received => fingerprint.AddWord(6UL),
-        _ => throw Unreachable.Case(result),
     };
 
     private static ulong GetNumber(RequestOutcome outcome) => outcome switch
@@ -63,6 +61,5 @@ internal static class MessageFingerprint
         RequestOutcome.Busy => 3,
         RequestOutcome.Unknown => 4,
         RequestOutcome.Rejected => 5,
-        _ => throw Unreachable.Case(outcome),
     };
 }

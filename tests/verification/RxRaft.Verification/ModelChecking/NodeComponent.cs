@@ -48,6 +48,5 @@ internal sealed class NodeComponent(int id, ulong[] fingerprints, NodeState stat
         Role.Candidate candidate when candidate.RetryDeadline < state.ElectionDeadline =>
             [DeadlineKind.Election, DeadlineKind.VoteRequestRetry],
         Role.Follower or Role.PreCandidate or Role.Candidate => [DeadlineKind.Election],
-        _ => throw Unreachable.Case(state.Role),
     };
 }

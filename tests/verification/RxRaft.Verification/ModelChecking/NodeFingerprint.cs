@@ -32,7 +32,6 @@ internal static class NodeFingerprint
         {
             ClusterConfiguration.Simple simple => fingerprint.AddWord(1UL).Add(simple.Voters).Add(simple.Learners),
             ClusterConfiguration.Joint joint => fingerprint.AddWord(2UL).Add(joint.OldVoters).Add(joint.NewVoters).Add(joint.Learners),
-            _ => throw Unreachable.Case(configuration),
         };
     }
 
@@ -70,7 +69,6 @@ internal static class NodeFingerprint
             .AddUnordered(
                 leader.CatchUps, static (builder, each) => builder.AddNode(each.Key).AddWord(each.Value.IsAbandoned))
             .Add(leader.Requests),
-        _ => throw Unreachable.Case(role),
     };
 
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, Map<Ascending<NodeId>, NodeId, bool> votes) =>
@@ -90,7 +88,6 @@ internal static class NodeFingerprint
                 .AddWord(install.SentBytes).AddWord(install.HasProgressed)
                 .AddWord(install.Window.LastSentRound.Value).AddWord((long)install.Window.Chunks),
             FollowerProgress.Excluded => fingerprint.AddWord(4UL),
-            _ => throw Unreachable.Case(progress),
         };
     }
 
@@ -112,7 +109,6 @@ internal static class NodeFingerprint
     {
         ReadRequest.Local local => builder.AddWord(1UL).AddRequestId(local.Request),
         ReadRequest.Remote remote => builder.AddWord(2UL).AddNode(remote.Follower).AddWord(remote.Round.Value),
-        _ => throw Unreachable.Case(request),
     };
 
     private static FingerprintBuilder Add(this FingerprintBuilder fingerprint, CompactionState compaction)

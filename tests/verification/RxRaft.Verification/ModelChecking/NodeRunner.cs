@@ -249,7 +249,6 @@ internal sealed class NodeRunner
         MembershipChange.AddLearner => 2,
         MembershipChange.Remove => 3,
         MembershipChange.Replace => 4,
-        _ => throw Unreachable.Case(change),
     };
 
     private static Seq<NodeId> GetRemovedNodes(MembershipChange change) =>

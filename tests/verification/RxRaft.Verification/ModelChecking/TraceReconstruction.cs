@@ -82,7 +82,6 @@ internal sealed class TraceReconstruction : ISuccessorVisitor
             ActionKind.ReturnDisk => new TraceStep.DiskReturn(node, action.Argument),
             ActionKind.Propose or ActionKind.Read or ActionKind.ChangeMembership or ActionKind.TransferLeadership =>
                 new TraceStep.ClientRequest(node, nodeRunner.CreateInput(action.Kind, action.Argument)),
-            _ => throw Unreachable.Case(action),
         };
         return action.CrashBeforeWrite < 0 ? step : step with { CrashBeforeWrite = action.CrashBeforeWrite };
     }

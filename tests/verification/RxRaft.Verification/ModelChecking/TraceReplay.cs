@@ -112,7 +112,6 @@ internal sealed class TraceReplay
             DeadlineKind.QuorumContact => "no quorum has replied to it in time",
             DeadlineKind.OldLease => "the lease of the old leader expires",
             DeadlineKind.Discovery => "it asks the listed members for their cluster",
-            _ => throw Unreachable.Case(expiry.Deadline),
         },
         TraceStep.ClientRequest request => request.Input switch
         {
@@ -126,7 +125,6 @@ internal sealed class TraceReplay
         TraceStep.Crash => "crashes and restarts",
         TraceStep.Wipe => "restarts with a blank disk",
         TraceStep.DiskReturn => "restarts with a disk that it had before",
-        _ => throw Unreachable.Case(step),
     };
 
     private static string Describe(MessageDelay delay) => delay switch
@@ -134,6 +132,5 @@ internal sealed class TraceReplay
         MessageDelay.InTime => "",
         MessageDelay.AfterMinElectionTimeout => ", after its minimum election timeout",
         MessageDelay.AfterForwardingTimeout => ", after its forwarded requests timed out",
-        _ => throw Unreachable.Case(delay),
     };
 }

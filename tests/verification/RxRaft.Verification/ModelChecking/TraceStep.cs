@@ -2,7 +2,7 @@ namespace RxRaft.Verification.ModelChecking;
 
 /// <summary>One step of a <see cref="Trace"/>: what happens at one node.</summary>
 /// <param name="Node">The node at which it happens.</param>
-internal abstract record TraceStep(NodeId Node)
+internal closed record TraceStep(NodeId Node)
 {
     /// <summary>
     /// Number of the write, from 0, before which the node crashes; none if it does not crash. This write and all later effects of

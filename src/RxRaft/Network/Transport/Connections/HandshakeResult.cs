@@ -1,7 +1,7 @@
 namespace RxRaft.Transport;
 
 /// <summary>The decision of a node about an inbound connection.</summary>
-internal abstract record HandshakeResult
+internal closed record HandshakeResult
 {
     private HandshakeResult() { }
 

@@ -3,7 +3,7 @@ using System.Collections.Generic;
 namespace RxRaft;
 
 /// <summary>One call of <c>ChangedBy</c>. The rules of a query share one index, where a collision only causes an evaluation.</summary>
-internal abstract record ChangeRule
+internal closed record ChangeRule
 {
     private static readonly object KeyOfAll = new();
 
