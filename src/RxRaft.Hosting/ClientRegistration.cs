@@ -68,7 +68,7 @@ internal sealed class ClientRegistration
     {
         var services = Builder.Services.AddSingleton(this);
         services.AddWorkContext();
-        FailureExitCode.AddTo(services);
+        services.TryAddSingleton<IProcessEnvironment, SystemProcess>();
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
         services.AddKeyedSingleton(name, (provider, _) => Connect(provider));

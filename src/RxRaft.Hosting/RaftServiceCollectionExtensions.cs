@@ -151,7 +151,7 @@ public static class RaftServiceCollectionExtensions
     private static void AddHost(this IServiceCollection services)
     {
         services.AddMetrics();
-        FailureExitCode.AddTo(services);
+        services.TryAddSingleton<IProcessEnvironment, SystemProcess>();
         services.AddWorkContext();
         services.AddSingleton<IPostConfigureOptions<RaftOptions>, SingleNode>();
         services.TryAddSingleton(new HostName(Environment.MachineName));
