@@ -34,7 +34,8 @@ public sealed class ShapeTests
         ["omitted defaults"] = WithOptions(Preferences.Cleared, new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault }),
         ["policy for keys"] = WithOptions(IndexBy("Ada"), new() { DictionaryKeyPolicy = JsonNamingPolicy.CamelCase }, ShowItems),
         ["closed record"] = Plain<Payment>(new Payment.Card("4242")),
-        ["closed record with inferred cases"] = Converted<Delivery>(new Delivery.Post("Elm"), new() { InferClosedTypePolymorphism = true }),
+        ["closed record with inferred cases"] =
+            WithOptions<Delivery>(new Delivery.Post("Elm"), new() { InferClosedTypePolymorphism = true }),
         ["closed record that infers its cases"] = Plain<Wrapping>(new Wrapping.Paper("red")),
         ["frozen set"] = Plain(FrozenSet.Create(1, 2), ShowItems),
         ["dictionary by record"] = Plain(ImmutableDictionary<OrderId, int>.Empty.Add(Order, 1).Add(new(8), 2), ShowItems),
