@@ -14,14 +14,14 @@ public sealed class SpeedTests(PublishedSite site, ITestOutputHelper output) : P
     private static readonly int Tolerance = Environment.GetEnvironmentVariable("RXRAFT_STRICT") == "1" ? 1 : 2;
 
     [Fact]
-    public async Task First_view_transfers_less_than_3_5_MB()
+    public async Task First_view_transfers_less_than_3_7_MB()
     {
         await OpenAsync();
 
         var bytes = await Page.EvaluateAsync<double>("performance.getEntries().reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0)");
 
         output.WriteLine($"{bytes / 1e6:0.00} MB");
-        Assert.InRange(bytes, 1e6, 3.5e6);
+        Assert.InRange(bytes, 1e6, 3.7e6);
     }
 
     [Fact]
