@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # After CancelAsync, a linked token is not cancelled until the thread pool has a free thread
 #
-# Seen with:  .NET 10.0.12 on Linux, on 2026-12-25
+# Seen with:  .NET 11.0.0 on Linux, on 2027-01-08
 # The guess:  CancelAsync cancels the token, and with it all tokens that are linked to it. Only the user's callbacks run later.
 # What is so: a link is a callback like any other. While the pool is busy, the source says "cancelled" and the linked token does not.
 # Why it matters: the holder of a lease usually links its "lease lost" token with others. A busy pool is also a common reason why a
@@ -11,7 +11,7 @@
 #   pool busy: source cancelled True, linked token cancelled False
 #   pool free: source cancelled True, linked token cancelled True
 #
-# Needs the .NET 10 SDK. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -22,7 +22,7 @@ cat > linked.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
 </Project>
@@ -49,6 +49,6 @@ void Show(string pool) => Console.WriteLine(
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/linked.dll | tee output.txt
+dotnet bin/Release/net11.0/linked.dll | tee output.txt
 grep -qx 'pool busy: source cancelled True, linked token cancelled False' output.txt &&
     grep -qx 'pool free: source cancelled True, linked token cancelled True' output.txt || { echo "the behaviour has changed"; exit 1; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A connection to a host with several addresses can hide that the host refused it
 #
-# Seen with:  .NET 10.0 on Linux, on 2026-12-25
+# Seen with:  .NET 11.0.0 on Linux, on 2027-01-08
 # The guess:  if one address refuses the connection and another has no route, the error tells of the refusal, or of both.
 # What is so: `Socket.ConnectAsync` reports only the error of the last address, without an inner exception.
 # Why it matters: a refusal is the fastest sign that the process of a peer has ended. A failure detector never sees it if the name of
@@ -11,7 +11,7 @@
 #   unreachable, then refused: ConnectionRefused, inner exception: False
 #   refused, then unreachable: NetworkUnreachable, inner exception: False
 #
-# Needs the .NET 10 SDK. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -22,7 +22,7 @@ cat > connect.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
 </Project>
@@ -46,6 +46,6 @@ async Task Connect(string order, params IPAddress[] addresses)
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/connect.dll | tee output.txt
+dotnet bin/Release/net11.0/connect.dll | tee output.txt
 grep -q 'then refused: ConnectionRefused' output.txt && grep -q 'then unreachable: NetworkUnreachable, inner exception: False' output.txt ||
     { echo "the behaviour has changed"; exit 1; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Of several awaits of one task, only the first continues on the thread that completes it
 #
-# Seen with:  .NET 10.0.12 on Linux, on 2026-12-25
+# Seen with:  .NET 11.0.0 on Linux, on 2027-01-08
 # The guess:  without a synchronization context and without RunContinuationsAsynchronously, all awaits of a task have continued when
 #             SetResult returns.
 # What is so: only the first has. The others are queued to the thread pool. Continuations of ContinueWith with ExecuteSynchronously
@@ -14,7 +14,7 @@
 #   await: same thread, thread pool, thread pool
 #   ContinueWith: same thread, same thread, same thread
 #
-# Needs the .NET 10 SDK. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -25,7 +25,7 @@ cat > inline.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
 </Project>
@@ -46,6 +46,6 @@ static void Show(string name, Func<Task, Task<string>> wait)
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/inline.dll | tee output.txt
+dotnet bin/Release/net11.0/inline.dll | tee output.txt
 grep -qx 'await: same thread, thread pool, thread pool' output.txt &&
     grep -qx 'ContinueWith: same thread, same thread, same thread' output.txt || { echo "the behaviour has changed"; exit 1; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The garbage collector ends the wait for a PeriodicTimer whose TimeProvider has dropped its timer
 #
-# Seen with:  .NET 10.0.12 on Linux, on 2026-12-26
+# Seen with:  .NET 11.0.0 on Linux, on 2027-01-08
 # The guess:  an async method that waits for a timer that never fires is never resumed. If nothing refers to it, it is collected silently.
 # What is so: that holds for Task.Delay. But PeriodicTimer has a finalizer that disposes it, and that completes the pending
 #             WaitForNextTickAsync with false. The method continues on the thread pool, and runs its finally blocks.
@@ -12,7 +12,7 @@
 #   Task.Delay: never resumed
 #   PeriodicTimer: resumed
 #
-# Needs the .NET 10 SDK. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -23,7 +23,7 @@ cat > timer.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
 </Project>
@@ -54,6 +54,6 @@ sealed class ForgetfulTime : TimeProvider, ITimer
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/timer.dll | tee output.txt
+dotnet bin/Release/net11.0/timer.dll | tee output.txt
 grep -qx 'Task.Delay: never resumed' output.txt && grep -qx 'PeriodicTimer: resumed' output.txt ||
     { echo "the behaviour has changed"; exit 1; }

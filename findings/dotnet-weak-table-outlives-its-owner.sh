@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # An object that owns a ConditionalWeakTable is never collected while a living key has a value that refers to that object
 #
-# Seen with:  .NET 10.0.12, on 2027-01-04
+# Seen with:  .NET 11.0.0, on 2027-01-08
 # The guess:  a value lives only as long as both its key and its table. So when nothing else refers to the table's owner, the owner, the
 #             table and the values are one unreachable cycle, and are collected.
 # What is so: the value lives as long as its key, until the table has been collected. If the value leads back to the table, that never
@@ -14,7 +14,7 @@
 #   short-lived key, value with the owner: collected
 #   static key, value with the owner: kept
 #
-# Needs the .NET 10 SDK. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -25,7 +25,7 @@ cat > table.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
 </Project>
@@ -66,5 +66,5 @@ sealed class Node
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/table.dll | tee output.txt
+dotnet bin/Release/net11.0/table.dll | tee output.txt
 [ "$(awk '{ print $NF }' output.txt | xargs)" = "collected collected kept" ] || { echo "the behaviour has changed"; exit 1; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # EF Core opens a closed connection again in the middle of a transaction, and commits the next writes on their own
 #
-# Seen with:  Microsoft.EntityFrameworkCore.Sqlite 10.0.15 on Linux, on 2027-01-02
+# Seen with:  Microsoft.EntityFrameworkCore.Sqlite 11.0.1 on Linux, on 2027-01-08
 # The guess:  after BeginTransaction, either all writes of a context are committed or none. If the connection ends, the next statement
 #             throws.
 # What is so: the next query finds the connection closed, forgets the transaction, and opens the connection again, without an exception.
@@ -16,7 +16,7 @@
 #   commit: InvalidOperationException
 #   stored: second
 #
-# Needs the .NET 10 SDK and NuGet. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK and NuGet. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -27,11 +27,11 @@ cat > reopen.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
   <ItemGroup>
-    <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="[10.0.15]" />
+    <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="[11.0.1]" />
   </ItemGroup>
 </Project>
 END
@@ -75,5 +75,5 @@ class Db : DbContext
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/reopen.dll | tee output.txt
+dotnet bin/Release/net11.0/reopen.dll | tee output.txt
 grep -qxF 'stored: second' output.txt || { echo "the behaviour has changed"; exit 1; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # All failed Fin values of LanguageExt are equal, whatever their errors are
 #
-# Seen with:  LanguageExt.Core 4.4.9, .NET 10.0 on Linux, on 2027-01-02
+# Seen with:  LanguageExt.Core 4.4.9, .NET 11.0.0 on Linux, on 2027-01-08
 # The guess:  `Fin<T>` compares like `Either<Error, T>`, for which it is a shorthand: by its error.
 # What is so: `Equals` ignores the error. So does the equality of each record that contains a `Fin`.
 # Why it matters: a comparison of replicas or of a copy with its original passes although they differ, and so does a test that expects a
@@ -13,7 +13,7 @@
 #   as Fin: True
 #   in a record: True
 #
-# Needs the .NET 10 SDK and NuGet. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK and NuGet. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -24,7 +24,7 @@ cat > fin.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
   <ItemGroup>
@@ -47,5 +47,5 @@ record Reply(Fin<int> Outcome);
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/fin.dll | tee output.txt
+dotnet bin/Release/net11.0/fin.dll | tee output.txt
 [ "$(sed 's/.*: //' output.txt | xargs)" = "False False True True" ] || { echo "the behaviour has changed"; exit 1; }

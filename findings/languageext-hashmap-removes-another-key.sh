@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Removing an absent key from a LanguageExt HashMap can remove another key
 #
-# Seen with:  LanguageExt.Core 4.4.9, .NET 10.0 on Linux, on 2026-12-25
+# Seen with:  LanguageExt.Core 4.4.9, .NET 11.0.0 on Linux, on 2027-01-08
 # The guess:  `Remove` of a key that the map does not contain returns an equal map.
 # What is so: if two keys of the map have the same hash code as the absent one, one of them is removed. `HashSet` does the same.
 # Why it matters: a replicated state loses an entry without an error. Such collisions are ordinary for ids that pack two numbers into
@@ -12,7 +12,7 @@
 #   HashMap: 2 entries before, 1 after
 #   HashSet: 2 entries before, 1 after
 #
-# Needs the .NET 10 SDK and NuGet. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK and NuGet. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -23,7 +23,7 @@ cat > map.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
   <ItemGroup>
@@ -45,5 +45,5 @@ static long Id(long term, long index) => term << 32 | index;
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/map.dll | tee output.txt
+dotnet bin/Release/net11.0/map.dll | tee output.txt
 [ "$(grep -c '2 entries before, 1 after' output.txt)" = 2 ] || { echo "the behaviour has changed"; exit 1; }

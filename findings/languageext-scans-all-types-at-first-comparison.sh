@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The first comparison of two values by LanguageExt, even of two ints, loads and inspects all types of the program
 #
-# Seen with:  LanguageExt.Core 4.4.9, .NET 10.0 on Linux, on 2026-12-26
+# Seen with:  LanguageExt.Core 4.4.9, .NET 11.0.0 on Linux, on 2027-01-08
 # The guess:  `Some(1) == Some(1)` costs nanoseconds. At most a type without a built-in comparer makes the library search for one.
 # What is so: the class that names a type has a static constructor that lists all types of LanguageExt, of the program and of the
 #             assemblies that these refer to. It runs before the built-in comparers are considered. `Map`, `Set`, and the generated
@@ -9,10 +9,10 @@
 # Why it matters: a service starts later, which lengthens its restart, and keeps tens of megabytes for the rest of its life.
 #
 # Output seen:
-#   Equals<EqInt>: 0 types scanned, 38 ms, 8 MB
-#   operator ==: 3973 types scanned, 572 ms, 42 MB
+#   Equals<EqInt>: 0 types scanned, 30 ms, 7 MB
+#   operator ==: 3973 types scanned, 575 ms, 46 MB
 #
-# Needs the .NET 10 SDK and NuGet. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK and NuGet. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -23,7 +23,7 @@ cat > scan.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
   <ItemGroup>
@@ -48,6 +48,6 @@ static void Measure(string name, Func<bool> compare)
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/scan.dll | tee output.txt
+dotnet bin/Release/net11.0/scan.dll | tee output.txt
 { grep -q '^Equals<EqInt>: 0 types' output.txt && grep -q '^operator ==: [1-9]' output.txt; } ||
     { echo "the behaviour has changed"; exit 1; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # An interval in virtual time keeps its whole scheduler in memory until it is disposed
 #
-# Seen with:  System.Reactive 7.0.0 on .NET 10, on 2026-12-31
+# Seen with:  System.Reactive 7.0.0 on .NET 11.0.0, on 2027-01-08
 # The guess:  virtual time uses no timer of the system. So when a test drops its scheduler, all that waits in it is collected.
 # What is so: that holds for Observable.Timer with one due time, but not for Observable.Interval. For a scheduler that has a stopwatch and
 #             no periodic timer of its own, Rx subscribes to a static event that reports a suspended application. That event keeps the
@@ -14,7 +14,7 @@
 #   Interval, abandoned: kept
 #   Interval, disposed: collected
 #
-# Needs the .NET 10 SDK. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -25,7 +25,7 @@ cat > interval.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
   <ItemGroup>
@@ -60,5 +60,5 @@ static WeakReference UseAndDrop(Action<IScheduler> use)
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/interval.dll | tee output.txt
+dotnet bin/Release/net11.0/interval.dll | tee output.txt
 [ "$(awk '{ print $NF }' output.txt | xargs)" = "collected kept collected" ] || { echo "the behaviour has changed"; exit 1; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # System.Text.Json writes a LanguageExt Map without its keys and values
 #
-# Seen with:  LanguageExt.Core 4.4.9, System.Text.Json of .NET 10.0 on Linux, on 2026-12-25
+# Seen with:  LanguageExt.Core 4.4.9, System.Text.Json of .NET 11.0.0 on Linux, on 2027-01-08
 # The guess:  a `Map<string, long>` is written like any dictionary, or the serializer throws because it does not support the type.
 # What is so: writing succeeds, with one `{}` for each entry: the map is taken for a list of tuples, and the fields of tuples are skipped.
 #             Only reading throws.
@@ -13,7 +13,7 @@
 #   Map: [{},{}]
 #   reading the Map: NotSupportedException
 #
-# Needs the .NET 10 SDK and NuGet. Exits with 1 if the behaviour has changed.
+# Needs the .NET 11 SDK and NuGet. Exits with 1 if the behaviour has changed.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -24,7 +24,7 @@ cat > map.csproj <<'END'
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
   <ItemGroup>
@@ -50,5 +50,5 @@ catch (Exception failure)
 END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
-dotnet bin/Release/net10.0/map.dll | tee output.txt
+dotnet bin/Release/net11.0/map.dll | tee output.txt
 grep -qxF 'Map: [{},{}]' output.txt && grep -q NotSupportedException output.txt || { echo "the behaviour has changed"; exit 1; }

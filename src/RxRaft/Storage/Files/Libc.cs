@@ -34,9 +34,7 @@ internal static class Libc
     /// <param name="isDataOnly">
     /// Whether a crash may lose its times and its owner. Then Linux need not commit the journal of the file system for an overwrite.
     /// </param>
-    /// <remarks>
-    /// <c>RandomAccess.FlushToDisk</c> of .NET 10 reports no error when fsync fails: see findings/dotnet-ignores-failed-fsync.sh.
-    /// </remarks>
+    /// <remarks><c>RandomAccess.FlushToDisk</c> has no option to flush only the data.</remarks>
     /// <exception cref="IOException">The bytes may not be durable.</exception>
     public static void Sync(SafeFileHandle file, string path, bool isDataOnly = false)
     {
