@@ -40,7 +40,10 @@ internal sealed class Connection : IDisposable
     /// <summary>Whether a failed write leaves the connection open, because the last messages of the other side must be read.</summary>
     public bool IsReadToEnd { get; set; }
 
-    public bool IsClosed { get; private set; }
+    /// <summary>Why the connection has ended; null while it is open. It is set before the other side can notice the end.</summary>
+    public Exception? CloseReason { get; private set; }
+
+    public bool IsClosed => CloseReason is not null;
 
     /// <inheritdoc cref="Traffic.BatchesSent"/>
     public long BatchesSent { get; private set; }
@@ -126,7 +129,7 @@ internal sealed class Connection : IDisposable
         {
             if (IsClosed) return;
 
-            (IsClosed, hasEndedWriting) = (true, true);
+            (CloseReason, hasEndedWriting) = (reason, true);
             writes.Clear();
         }
 

@@ -29,6 +29,9 @@ internal sealed class InboundPeer : IDisposable
 
     public IPEndPoint RemoteEndPoint => connection.Socket.RemoteEndPoint;
 
+    /// <inheritdoc cref="Connection.CloseReason"/>
+    public Exception? CloseReason => connection.CloseReason;
+
     /// <param name="onEnded">Called with the reason, unless this was disposed of before.</param>
     public void Start(Action<Exception> onEnded)
     {

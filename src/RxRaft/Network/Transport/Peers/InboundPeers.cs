@@ -64,6 +64,8 @@ internal sealed class InboundPeers(TransportContext context, PeerTable peers, Op
     {
         if (!connections.Remove(node, out var inbound)) return;
 
+        // The peer can connect again before this loop hears that the reader has closed the connection.
+        reason = inbound.CloseReason ?? reason;
         inbound.Dispose();
         if (!isReplaced) peers.Find(node)?.Step(new LinkInput.InboundEnded());
         if (!context.Monitor.ReportIfRejected(inbound.RemoteEndPoint, node, reason))
