@@ -89,7 +89,7 @@ internal static class StoredMembers
         {
             property.ShouldSerialize = static (_, value) => !IsUnset(value!);       // as after a rollback of the member's deletion
         }
-        else if (HasIgnoreCondition(property) || FindAttribute<JsonIgnoreAttribute>(property)?.Condition == JsonIgnoreCondition.WhenWriting)
+        else if (IgnoresDefault(contract, property) || GetIgnoreCondition(contract, property) == JsonIgnoreCondition.WhenWriting)
         {
             property.ShouldSerialize = static (_, _) => true;
         }
@@ -108,11 +108,17 @@ internal static class StoredMembers
         && !ValueShape.IsOneOf(property.PropertyType, typeof(Option<>));
 
     private static bool IsOmittedAtDefault(JsonTypeInfo contract, JsonPropertyInfo property) =>
-        GetLevels(property).Added > 1 || (HasIgnoreCondition(property) && IsSame(GetZero(property), GetMissingValue(contract, property)));
+        GetLevels(property).Added > 1
+        || (IgnoresDefault(contract, property) && IsSame(GetZero(property), GetMissingValue(contract, property)));
 
-    private static bool HasIgnoreCondition(JsonPropertyInfo property)
+    /// <remarks>In System.Text.Json 11.0.0, the attribute of a type applies to inherited members too, but not to derived types.</remarks>
+    private static JsonIgnoreCondition GetIgnoreCondition(JsonTypeInfo contract, JsonPropertyInfo property) =>
+        (FindAttribute<JsonIgnoreAttribute>(property) ?? contract.Type.GetCustomAttribute<JsonIgnoreAttribute>(inherit: false))?.Condition
+        ?? contract.Options.DefaultIgnoreCondition;
+
+    private static bool IgnoresDefault(JsonTypeInfo contract, JsonPropertyInfo property)
     {
-        var condition = FindAttribute<JsonIgnoreAttribute>(property)?.Condition ?? property.Options.DefaultIgnoreCondition;
+        var condition = GetIgnoreCondition(contract, property);
         return condition == JsonIgnoreCondition.WhenWritingDefault
             || (condition == JsonIgnoreCondition.WhenWritingNull && GetZero(property) is null);
     }
@@ -123,7 +129,6 @@ internal static class StoredMembers
             : null;
 
     /// <summary>Returns the value of a member that the JSON lacks.</summary>
-    /// <remarks>A generated contract treats an init accessor as a parameter, and so ignores the initializer of its property.</remarks>
     private static object? GetMissingValue(JsonTypeInfo contract, JsonPropertyInfo property)
     {
         if (property.AssociatedParameter is { } parameter)

@@ -22,6 +22,11 @@ public sealed class StoredMembersTests
     public void Member_that_an_HTTP_API_does_not_write_is_stored() => Assert.Equal("""{"Hash":"h"}""", Write(new Login("h")));
 
     [Fact]
+    public void Ignore_condition_of_a_type_loses_no_value() => Assert.Equal(
+        ("""{"Amount":0}""", """{"Note":null}""", """{"Hash":"h"}"""),
+        (Write(new Fee(Amount: 0)), Write(new Remark(null)), Write(new Secret("h"))));
+
+    [Fact]
     public void Removed_array_that_the_next_release_has_deleted_can_be_written_again() => Assert.Equal("{}", Write(Read<Archived>("{}")));
 
     [Fact]
@@ -133,6 +138,15 @@ public sealed class StoredMembersTests
     }
 
     private sealed record Login([property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)] string? Hash);
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    private sealed record Fee(int Amount = 100, int Tax = 0);
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    private sealed record Remark(string? Note = "none");
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
+    private sealed record Secret(string? Hash);
 
     private sealed record Archived([FeatureLevel(Removed = 2)] ImmutableArray<int> Log);
 
