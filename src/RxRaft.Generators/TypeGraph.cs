@@ -64,6 +64,23 @@ internal static class TypeGraph
         .Where(argument => argument.Kind == TypedConstantKind.Type)
         .Select(argument => argument.Value).OfType<ITypeSymbol>();
 
+    /// <summary>Returns the cases of a <c>union</c>, whose only field is an <c>object</c>. Other types have none.</summary>
+    public static IEnumerable<ITypeSymbol> GetUnionCases(INamedTypeSymbol type) =>
+        type.AllInterfaces.Any(parent => parent.Name == "IUnion" && IsLibraryType(parent))
+        || type.GetAttributes().Any(mark => mark.AttributeClass is { Name: "UnionAttribute" } name && IsLibraryType(name))
+            ? type.InstanceConstructors.Where(constructor => constructor.Parameters.Length == 1).Select(only => only.Parameters[0].Type)
+            : [];
+
+    /// <summary>Gives a generic case, such as <c>Ok&lt;T&gt;</c> or <c>Result&lt;T&gt;.Ok</c>, the type arguments of its union.</summary>
+    public static INamedTypeSymbol Instantiate(INamedTypeSymbol derived, ITypeSymbol[] arguments)
+    {
+        if (arguments.Length == 0 || TypeNames.GetArguments(derived).Length != arguments.Length) return derived;
+
+        return derived.Arity == arguments.Length ? derived.Construct(arguments)
+            : derived.Arity == 0 ? Instantiate(derived.ContainingType, arguments).GetTypeMembers(derived.Name, arity: 0)[0]
+            : derived;
+    }
+
     private static bool HasName(ITypeSymbol type)
     {
         var named = Flatten(type).Take(MaxTypesInName + 1).ToList();

@@ -23,7 +23,7 @@ internal sealed class ValueParts(Compilation compilation)
 
         var members = type.GetMembers().Where(member => !member.IsStatic).Select(FindType).Append(type.BaseType).OfType<ITypeSymbol>();
         var cases = type.IsSealed ? [] : FindDerivedTypes(type, type.ContainingAssembly).Concat(FindDerivedTypes(type, project));
-        return items.Concat(members).Concat(cases).Concat(FindTypeClasses(type))
+        return items.Concat(members).Concat(cases).Concat(TypeGraph.GetUnionCases(type)).Concat(FindTypeClasses(type))
             .Concat(GetCommandContracts(type).SelectMany(contract => contract.TypeArguments))
             .Concat(TypeGraph.GetListedTypes(type, "JsonDerivedTypeAttribute"));
     }
@@ -54,17 +54,7 @@ internal sealed class ValueParts(Compilation compilation)
             derivedTypes[assembly] = byParent = TypeGraph.GetDeclaredTypes(assembly.GlobalNamespace)
                 .SelectMany(TypeGraph.GetParents, (derived, parent) => (Derived: derived, Parent: parent))
                 .ToLookup(pair => pair.Parent.OriginalDefinition, pair => pair.Derived, SymbolEqualityComparer.Default);
-        return byParent[type.OriginalDefinition].Select(derived => Instantiate(derived, TypeNames.GetArguments(type)))
+        return byParent[type.OriginalDefinition].Select(derived => TypeGraph.Instantiate(derived, TypeNames.GetArguments(type)))
             .Where(derived => TypeGraph.GetParents(derived).Contains(type, SymbolEqualityComparer.Default));
-    }
-
-    /// <summary>Gives a generic case, such as <c>Ok&lt;T&gt;</c> or <c>Result&lt;T&gt;.Ok</c>, the type arguments of its union.</summary>
-    private static INamedTypeSymbol Instantiate(INamedTypeSymbol derived, ITypeSymbol[] arguments)
-    {
-        if (arguments.Length == 0 || TypeNames.GetArguments(derived).Length != arguments.Length) return derived;
-
-        return derived.Arity == arguments.Length ? derived.Construct(arguments)
-            : derived.Arity == 0 ? Instantiate(derived.ContainingType, arguments).GetTypeMembers(derived.Name, arity: 0)[0]
-            : derived;
     }
 }

@@ -21,6 +21,7 @@ public sealed class KeptTypesGeneratorTests
     [InlineData("abstract record State; abstract record Middle : State; record Case : Middle;", "Case")]
     [InlineData("record State(Result<int> Value); abstract record Result<T>; record Ok<T> : Result<T>;", "Ok`1")]
     [InlineData("record State(Result<int> Value); abstract record Result<T> { record Ok : Result<T>; }", "Ok")]
+    [InlineData("record State(Payment Value); union Payment(Card, int); record Card;", "Card")]
     [InlineData("record State : Base; record Base { Item item; } class Item;", "Item")]
     [InlineData("record State(Outer<int>.Inner Value); class Outer<T> { public class Inner; }", "Inner")]
     [InlineData("record State(@class.Item Value); namespace @class { record Item; }", "Item")]

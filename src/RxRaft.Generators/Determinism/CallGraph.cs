@@ -114,6 +114,8 @@ internal sealed class CallGraph
         var member = operation.GetMember();
         if (operation is IObjectCreationOperation { Constructor: { } constructor } creation)
             Create(constructor, GetAssignedMembers(creation.Initializer?.Initializers), operation, path);
+        if (operation is ICollectionExpressionOperation { ConstructMethod: { MethodKind: MethodKind.Constructor } collection })
+            Create(collection, overwritten: [], operation, path);
 
         foreach (var (method, receiver) in FindMethods(operation))
             if (method is not null) Call(method, receiver, operation, path);
@@ -146,6 +148,7 @@ internal sealed class CallGraph
             },
             IForEachLoopOperation loop => FindByName(loop.Collection, "GetEnumerator"),
             ISpreadOperation spread => FindByName(spread.Operand, "GetEnumerator"),
+            ICollectionExpressionOperation collection => [(collection.ConstructMethod, null)],
             IInterpolationOperation hole => FindByName(hole.Expression, nameof(ToString)),
             IVariableDeclaratorOperation { Symbol.IsUsing: true, Initializer: { } resource } => FindByName(resource.Value, "Dispose"),
             IUsingOperation block => FindByName(block.Resources, "Dispose"),
@@ -171,7 +174,7 @@ internal sealed class CallGraph
                     Call(constructor, receiver: null, site, path);
                 }
 
-        if (receiver is ITypeParameterSymbol) receiver = method.ContainingType;
+        if (receiver is ITypeParameterSymbol or { SpecialType: SpecialType.System_Object }) receiver = method.ContainingType;
         if (!method.IsAbstract && !method.IsVirtual && !method.IsOverride) receiver = null;
         if (targets.TryGetValue((method, receiver), out var known))
         {

@@ -112,6 +112,8 @@ internal sealed class SourceCode(Compilation compilation, CancellationToken canc
         var fields = members.OfType<IFieldSymbol>().Where(field => !field.IsStatic).Select(field => field.Type);
         var parameters = members.OfType<IMethodSymbol>().Where(method => method.IsPrimaryConstructor())
             .SelectMany(method => method.Parameters);
-        return [.. type.TypeArguments, .. FindSubtypes(type), .. fields, .. parameters.Select(parameter => parameter.Type)];
+        var cases = FindSubtypes(type).Select(derived => TypeGraph.Instantiate(derived, TypeNames.GetArguments(type)))
+            .Concat(TypeGraph.GetUnionCases(type));
+        return [.. type.TypeArguments, .. cases, .. fields, .. parameters.Select(parameter => parameter.Type)];
     }
 }

@@ -52,6 +52,8 @@ public sealed class CallPathTests
         "'O.GetEnumerator'")]
     [InlineData(
         "state.Log.Sort(new C()) § class C : IComparer<string> { public int Compare(string a, string b) => NOW.Day; }", "'C.Compare'")]
+    [InlineData("O o = [1]; § class O : List<int> { public O() => _ = NOW; }", "'new O'")]
+    [InlineData("O o = [with(2), 1]; § class O : List<int> { DateTime at = NOW; public O(int size) { } }", "'new O' -> 'O.at'")]
     [InlineData("R.Read(new SystemClock()) §" + Clocks, "'R.Read' -> 'SystemClock.Now'")]
     [InlineData(
         "B b = new O(); b.F(); § class B { public virtual void F() { } } class O : B { public override void F() => _ = NOW; }", "'O.F'")]
@@ -114,6 +116,17 @@ public sealed class CallPathTests
     [InlineData("class M(IClock clock) : RaftStateMachine<object> { public override object InitialState => clock.Now; }")]
     public async Task Object_from_outside_may_have_any_of_the_projects_classes(string source) => Assert.Contains(
         "through 'SystemClock.Now'", Assert.Single(await FindMessagesAsync(source, WithClock(Clocks))), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("union Shop(Rule, int); record Rule : IRule { public object Get() => NOW; }", "s.Value")]
+    [InlineData("record Shop(Base<int> B); closed record Base<T>; record Rule<T> : Base<T>, IRule { public object Get() => NOW; }", "s.B")]
+    public async Task State_may_have_any_case_of_its_unions(string types, string rule) => Assert.Contains(
+        ".Get'",
+        Assert.Single(await FindMessagesAsync(WithClock(types), $$"""
+            interface IRule { object Get(); }
+            record C : ICommand<Shop, object> { public (Shop, object) Apply(Shop s, ApplyContext c) => (s, ((IRule){{rule}}).Get()); }
+            """)),
+        StringComparison.Ordinal);
 
     [Theory]
     [InlineData("class M : RaftStateMachine<int> { int calls; public override int InitialState => ++calls; }")]
