@@ -42,6 +42,10 @@ public sealed class StateMachineValidationTests
         """add [JsonDerivedType(typeof(Refund), "Refund")] to Payment""", GetRefusal<int, Payment>(() => 0), StringComparison.Ordinal);
 
     [Fact]
+    public void Generic_case_must_be_listed() => Assert.Contains(
+        """add [JsonDerivedType(typeof(Lost<>), "Lost")] to Lookup<>""", GetRefusal<int, Lookup<int>>(() => 0), StringComparison.Ordinal);
+
+    [Fact]
     public void Command_that_derives_from_another_needs_its_own_name() => Assert.Contains(
         """Reply has no stored name: add [RaftCommand("reply")]""", Assert.Throws<InvalidOperationException>(() => new Notes()).Message,
         StringComparison.Ordinal);
@@ -74,4 +78,11 @@ public sealed class StateMachineValidationTests
     {
         public override Notebook InitialState => new();
     }
+
+    [JsonDerivedType(typeof(Found<>), "found")]
+    private closed record Lookup<T>;
+
+    private sealed record Found<T>(T Value) : Lookup<T>;
+
+    private sealed record Lost<T> : Lookup<T>;
 }

@@ -9,20 +9,26 @@ internal static class OldData
     /// <returns>The number of failed checks.</returns>
     public static int Check()
     {
-        bool[] results = [CanRead("""{"customer":{"Name":"a"}}"""u8), !CanRead("""{"customer":{"Note":"a"}}"""u8)];
+        bool[] results =
+        [
+            Read("""{"customer":{"Name":"a"}}"""u8) is not null,
+            Read("""{"customer":{"Note":"a"}}"""u8) is null,
+            Read("""{"customer":{"Name":"a","Visits":2}}"""u8) is { Rank: 3, Visits: 2 },
+        ];
         Console.WriteLine($"Old data may lack a nullable member: {results[0]}. It must have the others: {results[1]}");
+        Console.WriteLine($"A context keeps the initial value of a missing property, and calls a private accessor: {results[2]}");
         return results.Count(isRight => !isRight);
     }
 
-    private static bool CanRead(ReadOnlySpan<byte> json)
+    private static Customer? Read(ReadOnlySpan<byte> json)
     {
         try
         {
-            return new CustomerStateMachine().CommandSerializer.Deserialize(json.ToArray()) is not null;
+            return new CustomerStateMachine().CommandSerializer.Deserialize(json.ToArray()) as Customer;
         }
         catch (JsonException)
         {
-            return false;
+            return null;
         }
     }
 
@@ -35,6 +41,11 @@ internal static class OldData
 [RaftCommand("customer")]
 internal sealed record Customer(string Name, string? Note) : ICommand<int, int>
 {
+    public int Rank { get; init; } = 3;
+
+    [JsonInclude]
+    public int Visits { get; private init; }
+
     public (int, int) Apply(int state, ApplyContext context) => (state, 0);
 }
 

@@ -18,7 +18,6 @@ internal static class Refusals
             IsRefused(Keep(ImmutableList<Counter>.Empty), "state.Value[].Count has a setter"),
             IsRefused(Keep(ImmutableList<WithHiddenList>.Empty), "state.Value[].history.Items has the type List"),
             IsRefused(Keep(Forgetful.Create(1), allowsMutableTypes: true), "state.Value.amount is read back with another value"),
-            IsRefused(Keep(ImmutableList<WithPrivateInit>.Empty), "Number has an accessor that a JsonSerializerContext cannot call"),
             IsRefused(Keep(ImmutableList<Animal>.Empty), "can have the type Dog, which is not listed"),
             IsRefused(Keep(ImmutableSortedSet.Create<string>(StringComparer.InvariantCulture)), "compares its keys by culture"),
             IsRefused(Keep(ImmutableSortedSet<Surname>.Empty), "compares the strings in its keys (Surname) by culture"),
@@ -94,7 +93,7 @@ internal sealed record Box<T>(T Value);
 /// <summary>The command of all these state machines, since each needs one.</summary>
 [RaftCommand("touch")]
 internal sealed record Touch : ITouch<ImmutableList<Counter>>, ITouch<ImmutableList<WithHiddenList>>, ITouch<Forgetful>,
-    ITouch<ImmutableList<WithPrivateInit>>, ITouch<ImmutableList<Animal>>, ITouch<ImmutableSortedSet<string>>,
+    ITouch<ImmutableList<Animal>>, ITouch<ImmutableSortedSet<string>>,
     ITouch<ImmutableSortedSet<Surname>>, ITouch<Map<string, string>>, ITouch<ImmutableHashSet<string>>, ITouch<(int, DateTime)>,
     ITouch<string>, ITouch<Set<Rank>>, ITouch<int>;
 
@@ -120,12 +119,6 @@ internal readonly struct OrdRank : Ord<Rank>
     public Task<bool> EqualsAsync(Rank x, Rank y) => Task.FromResult(x == y);
 
     public Task<int> GetHashCodeAsync(Rank x) => Task.FromResult(x.Number);
-}
-
-internal sealed class WithPrivateInit
-{
-    [JsonInclude]
-    public int Number { get; private init; }
 }
 
 internal sealed class Counter
@@ -177,5 +170,4 @@ internal readonly record struct Surname(string Text) : IComparable<Surname>
 [JsonSerializable(typeof(Box<ImmutableHashSet<string>>))]
 [JsonSerializable(typeof(Box<(int, DateTime)>))]
 [JsonSerializable(typeof(Box<Set<Rank>>))]
-[JsonSerializable(typeof(Box<ImmutableList<WithPrivateInit>>))]
 internal sealed partial class RefusalJson : JsonSerializerContext;

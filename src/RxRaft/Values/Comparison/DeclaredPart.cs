@@ -31,9 +31,33 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
         return parts;
     }
 
-    /// <summary>Returns the types of an assembly that derive from a type or implement it, except generic ones.</summary>
+    /// <summary>Returns the types of an assembly that derive from a type or implement it.</summary>
+    /// <remarks>A generic one counts only as a case of a generic class, with the type arguments of that class.</remarks>
     public static Type[] FindDerivedTypes(Type type, Assembly assembly) => type.IsSealed ? [] : DerivedTypes.GetOrAdd(
-        (type, assembly), _ => [.. GetTypes(assembly).Where(other => other != type && !other.IsGenericType && other.IsAssignableTo(type))]);
+        (type, assembly), _ =>
+        [
+            .. GetTypes(assembly).Select(other => other.IsGenericType ? FindGenericCase(other, type) : other).OfType<Type>()
+                .Where(other => other != type && other.IsAssignableTo(type)),
+        ]);
+
+    /// <summary>Gives a case, such as <c>Ok&lt;T&gt;</c>, the type arguments of its union; null if it is no case of that union.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = Trimming.GeneratedList)]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = Trimming.GeneratedList)]
+    private static Type? FindGenericCase(Type definition, Type union)
+    {
+        var parent = definition.BaseType;
+        while (parent is not null && !parent.HasSameMetadataDefinitionAs(union)) parent = parent.BaseType;
+        if (parent is null || !union.IsConstructedGenericType) return null;
+
+        try
+        {
+            return definition.MakeGenericType(union.GenericTypeArguments);
+        }
+        catch (Exception failure) when (failure is ArgumentException or NotSupportedException)
+        {
+            return null;        // the case has other type parameters or constraints, or a native program has no code for it
+        }
+    }
 
     /// <summary>Returns the derived types that are declared beside a type. For commands, that is beside their state.</summary>
     public static Type[] FindDerivedTypes(Type type) =>

@@ -42,7 +42,7 @@ internal static class SchemaDigest
         type.IsArray ? [type.GetElementType()!]
         : DeclaredPart.IsOpaque(type) ? type.GenericTypeArguments
         : DataMember.FindAll(type).Select(member => member.Field.FieldType).Concat(GetTypeArguments(type))
-            .Concat(DeclaredPart.FindDerivedTypes(type))
+            .Concat(LanguageTypes.IsCSharpUnion(type) ? LanguageTypes.GetUnionCases(type) : DeclaredPart.FindDerivedTypes(type))
             .Concat(type.GetCustomAttributes<JsonDerivedTypeAttribute>().Select(listed => listed.DerivedType));     // also generic ones
 
     /// <summary>Those of the base types include the items of a collection from which the type is derived.</summary>

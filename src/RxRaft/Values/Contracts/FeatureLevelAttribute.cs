@@ -13,9 +13,8 @@ namespace RxRaft;
 /// value that your own converter writes, it keeps the node from starting.
 /// </para>
 /// <para>
-/// With a <c>JsonSerializerContext</c>, declare a new member as a parameter with a default, because the initial value of an <c>init</c>
-/// property is ignored. In a positional <c>record struct</c>, the default must be 0, false or null. Reuse the name of a removed member only
-/// in a later release than the one that deletes its declaration.
+/// In a positional <c>record struct</c>, the default must be 0, false or null. Reuse the name of a removed member only in a later release
+/// than the one that deletes its declaration.
 /// </para>
 /// </remarks>
 [AttributeUsage(

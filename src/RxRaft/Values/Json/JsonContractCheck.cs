@@ -86,8 +86,13 @@ internal sealed class JsonContractCheck
 
         return DeclaredPart.FindDerivedTypes(type, type.Assembly).Union(DeclaredPart.FindDerivedTypes(type, other))
             .Where(derived => !derived.IsAbstract && !union.DerivedTypes.Any(listed => listed.DerivedType == derived))
-            .Select(derived => $"{path} can have the type {derived.Name}, which is not listed: "
-                + $"add [JsonDerivedType(typeof({derived.Name}), \"{derived.Name}\")] to {type.Name}");
+            .Select(derived => $"{path} can have the type {GetPlainName(derived)}, which is not listed: "
+                + $"add [JsonDerivedType(typeof({GetOpenName(derived)}), \"{GetPlainName(derived)}\")] to {GetOpenName(type)}");
+
+        static string GetPlainName(Type named) => named.Name.Split('`')[0];
+
+        static string GetOpenName(Type named) =>
+            named.Name.Split('`') is [var name, _] ? $"{name}<{new string(',', named.GenericTypeArguments.Length - 1)}>" : named.Name;
     }
 
     /// <summary>Returns whether a property is filled, instead of being replaced, when it is read.</summary>
@@ -248,12 +253,9 @@ internal sealed class JsonContractCheck
         foreach (var property in restored.Where(property => property.CustomConverter is null && !property.IsExtensionData))
             CheckType(property.PropertyType, $"{path}.{GetName(property)}");
 
-        problems.AddRange(restored.Where(property => IsHiddenFromContext(contract, property))
-            .Select(property => $"{path}.{GetName(property)} has an accessor that a JsonSerializerContext cannot call: make it internal"));
-
         problems.AddRange(restored.Where(property => StoredMembers.LacksDefault(contract, property)).Select(property =>
-            $"{path}.{GetName(property)} has a [FeatureLevel], so it is null in the data of other levels: declare it as nullable"
-            + (contract.OriginatingResolver is JsonSerializerContext ? "" : ", or as a property with an initial value")));
+            $"{path}.{GetName(property)} has a [FeatureLevel], so it is null in the data of other levels: declare it as nullable, "
+            + "or as a property with an initial value"));
         problems.AddRange(restored.Where(property => StoredMembers.HasChangingDefault(contract, property))
             .Select(property => $"{path}.{GetName(property)} has a [FeatureLevel], so its default must be constant: use null instead"));
 
@@ -297,18 +299,6 @@ internal sealed class JsonContractCheck
             && fieldType.Namespace == typeof(List<>).Namespace
                 ? $"is a collection without a setter: add an init accessor{OrIgnore}"
                 : null;
-    }
-
-    /// <remarks>For such an accessor, a generated contract has code that throws at the first value.</remarks>
-    private static bool IsHiddenFromContext(JsonTypeInfo contract, JsonPropertyInfo property)
-    {
-        if (contract.OriginatingResolver is not JsonSerializerContext context || context.GetType().DeclaringType == contract.Type)
-            return false;
-
-        return property.AttributeProvider is PropertyInfo declared
-            && (IsHidden(declared.GetMethod) || (property.AssociatedParameter is null && IsHidden(declared.SetMethod)));
-
-        static bool IsHidden(MethodInfo? method) => method is { IsPrivate: true } or { IsFamily: true } or { IsFamilyAndAssembly: true };
     }
 
     private static bool IsRestored(JsonTypeInfo contract, JsonPropertyInfo property) =>

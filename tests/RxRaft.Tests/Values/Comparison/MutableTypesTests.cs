@@ -21,6 +21,7 @@ public sealed class MutableTypesTests
     [InlineData(typeof(JsonObject), "state has the type JsonObject: use JsonElement")]
     [InlineData(typeof(Names), "state has the type Names: use ImmutableList")]
     [InlineData(typeof(Shape), "(state as Circle).Radius has a setter: use init instead of set")]
+    [InlineData(typeof(Choice<int>), "(state as Many`1).Items has the type List: use ImmutableList")]
     [InlineData(typeof(Counter), "state.count can be assigned: make its field readonly, or mark it with [JsonIgnore] if it is a cache")]
     public void Mutable_part_is_named_with_its_replacement(Type type, string problem) =>
         Assert.Equal(problem, Assert.Single(MutableTypes.FindProblems(type, "state")));
@@ -52,6 +53,10 @@ public sealed class MutableTypesTests
     private record struct Point(int X);
 
     private sealed class Names : List<string>;
+
+    private closed record Choice<T>;
+
+    private sealed record Many<T>(List<T> Items) : Choice<T>;
 
     private abstract record Shape;
 

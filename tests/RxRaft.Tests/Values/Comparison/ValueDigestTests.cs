@@ -112,6 +112,10 @@ public sealed class ValueDigestTests
         Assert.NotEqual(original, SchemaDigest.Compute(typeof(Map<int, Renamed.Account[]>)));
     }
 
+    [Fact]
+    public void Schema_includes_the_cases_of_a_union() =>
+        Assert.NotEqual(SchemaDigest.Compute(typeof(Original.Owner)), SchemaDigest.Compute(typeof(Renamed.Owner)));
+
     private sealed record Bag(IReadOnlyCollection<int> Items);
 
     private sealed record Deposit(int Amount);
@@ -139,6 +143,8 @@ public sealed class ValueDigestTests
 
     private static class Original
     {
+        public union Owner(Savings, string);
+
         public abstract record Account;
 
         public sealed record Savings(int Balance) : Account;
@@ -153,6 +159,8 @@ public sealed class ValueDigestTests
 
     private static class Renamed
     {
+        public union Owner(Savings, string);
+
         public abstract record Account;
 
         public sealed record Savings(int Total) : Account;
