@@ -24,6 +24,7 @@ public static class JsonSerializerOptionsExtensions
         foreach (var converter in ofStateMachine.Converters) options.Converters.Add(converter);
         MergeErrors(options);
         options.IncludeFields |= ofStateMachine.IncludeFields;
+        options.InferClosedTypePolymorphism |= ofStateMachine.InferClosedTypePolymorphism;
         options.TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, ofStateMachine.TypeInfoResolver);
         StateJson.AddTypes(options, writesKinds: false);
         return options;
