@@ -63,11 +63,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { system: windows-latest, sdk: 11.0.x }
-          - { system: macos-latest, sdk: 11.0.x }
-          - { system: ubuntu-24.04-arm, sdk: 11.0.x }
-          - { system: ubuntu-latest, sdk: 11.0.x }
+        system: [windows-latest, macos-latest, ubuntu-24.04-arm, ubuntu-latest]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 45
     env:
@@ -78,7 +74,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: ${{ matrix.sdk }}
+          dotnet-version: 11.0.x
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - run: dotnet build -c Release

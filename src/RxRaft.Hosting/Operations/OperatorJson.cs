@@ -4,7 +4,6 @@ using System.Text.Json.Serialization;
 namespace RxRaft.Hosting;
 
 /// <summary>The JSON contracts of what nodes send each other for operators. They are generated, so a trimmed program has them.</summary>
-/// <remarks>Generated code ignores the initializer of an init-only property: if JSON lacks the property, it is null or 0.</remarks>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(OperatorRequest))]
 [JsonSerializable(typeof(OperatorReply))]

@@ -104,8 +104,8 @@ public sealed class ReplayCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("replay", "Required argument 'journal' missing")]
-    [InlineData("replay --until 3", "Required argument 'journal' missing")]
+    [InlineData("replay", "Required argument 'journal' missing for command: 'replay'")]
+    [InlineData("replay --until 3", "Required argument 'journal' missing for command: 'replay'")]
     [InlineData("replay nowhere", "There is no file or directory 'nowhere'")]
     [InlineData("replay J --until soon", "--until must", "'soon'")]
     [InlineData("replay J --until -1", "--until must", "'-1'")]

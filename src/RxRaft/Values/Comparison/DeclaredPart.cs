@@ -45,9 +45,11 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = Trimming.GeneratedList)]
     private static Type? FindGenericCase(Type definition, Type union)
     {
+        if (!union.IsConstructedGenericType) return null;
+
         var parent = definition.BaseType;
         while (parent is not null && !parent.HasSameMetadataDefinitionAs(union)) parent = parent.BaseType;
-        if (parent is null || !union.IsConstructedGenericType) return null;
+        if (parent is null) return null;
 
         try
         {
