@@ -81,8 +81,8 @@ public sealed class PublicApiTests
     [InlineData(".ci")]
     public void Ordinary_use_does_not_suppress_the_diagnostic(string folder)
     {
-        // These examples show the core or a storage, and the script compiles the core.
-        string[] exempt = ["CoreExample.cs", "ScanExample.cs", "ExtensionExample.cs", "ReportingStorage.cs", "closed-check"];
+        // These examples show the core or a storage.
+        string[] exempt = ["CoreExample.cs", "ScanExample.cs", "ExtensionExample.cs", "ReportingStorage.cs"];
         var files = Repository.Files("*", folder)
             .Where(file => !exempt.Contains(file.Path.Split('/')[^1]) && !file.Path.Contains("/Walk/", StringComparison.Ordinal)).ToList();
 

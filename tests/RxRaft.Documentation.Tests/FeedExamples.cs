@@ -29,7 +29,8 @@ public sealed class FeedExamples
         {
             FeedItem<Accounts>.Reset reset => $"{reset.State.Balances.Count} accounts",
             FeedItem<Accounts>.Applied { Command: Transfer transfer, Result: int left } => $"{transfer.From} has {left} left",
-            _ => $"current at {item.Position}",
+            FeedItem<Accounts>.Applied other => $"applied {other.Command}",
+            FeedItem<Accounts>.CaughtUp => $"current at {item.Position}",
         }));
         // end-snippet
 
