@@ -40,7 +40,6 @@ internal sealed record LocalProcesses(string Data, int Port, string? Certificate
     public string[] GetSettings(int id) =>
     [
         $"--Urls={GetUrl(id)}", $"--MailDirectory={Path.Combine(Data, "mails")}", "--Raft:Cluster=orders", $"--Raft:Id={id}",
-        "--hostBuilder:reloadConfigOnChange=false",     // otherwise the host watches the log, which is in its content root
         $"--Raft:Listen={GetRaftAddress(id)}", $"--Raft:DataDirectory={Path.Combine(Data, $"{id}")}",
         .. Replicas.Select(peer => $"--Raft:Peers:{peer}={GetRaftAddress(peer)}"),
         "--Logging:LogLevel:Default=Warning", "--Logging:Console:FormatterName=simple",

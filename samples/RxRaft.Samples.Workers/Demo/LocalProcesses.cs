@@ -10,7 +10,7 @@ internal sealed class LocalProcesses : IDisposable
 
     private static readonly string[] CommonSettings =
     [
-        "--Raft:Cluster=jobs", "--hostBuilder:reloadConfigOnChange=false",
+        "--Raft:Cluster=jobs",
         "--AllowedHosts=127.0.0.1;localhost",       // a foreign page in a local browser could point its own name here (DNS rebinding)
         "--Logging:LogLevel:Default=Error",         // seven processes that start together would warn of each other
         "--Logging:Console:FormatterName=simple", "--Logging:Console:FormatterOptions:SingleLine=true",

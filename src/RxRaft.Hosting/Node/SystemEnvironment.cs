@@ -1,15 +1,13 @@
 using System.IO;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace RxRaft.Hosting;
 
 /// <summary>The real machine: files, TCP, threads and the system's clock.</summary>
-internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvironment? host = null, IConfiguration? configuration = null)
-    : INodeEnvironment
+internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvironment? host = null) : INodeEnvironment
 {
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
     private (string Volume, int Number)? generation;
@@ -81,7 +79,6 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
 
         var journal = Journal.Open(journalOptions.Directory, journalOptions);
         logger.JournalOpened(resolved.NodeId, journal.Directory);
-        LogIfWatched(resolved.NodeId, journal.Directory);
         journal.Problems.Subscribe(problem => logger.JournalIncomplete(resolved.NodeId, problem));
         return journal;
     }
@@ -108,22 +105,7 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
         logger.StorageRecovered(
             resolved.NodeId, recovery.EntryCount, recovery.ChangeCount, recovery.SegmentCount, recovery.IsNew);
         recovery.TornTail.IfSome(tail => logger.TornWriteRemoved(resolved.NodeId, tail.File, tail.Length, tail.Offset));
-        LogIfWatched(resolved.NodeId, directory);
         storage.Problems.Subscribe(problem => logger.ObsoleteFileKept(resolved.NodeId, problem));
         return (storage, storage.Dispose);
-    }
-
-    /// <remarks>
-    /// To reload appsettings.json, a default host of .NET 10 watches its content root with all subdirectories (PhysicalFileProvider). So
-    /// each write below it wakes a thread. operations/deploying.md has the cost.
-    /// </remarks>
-    private void LogIfWatched(NodeId node, string directory)
-    {
-        var isReloadOff = bool.FalseString.Equals(configuration?["hostBuilder:reloadConfigOnChange"], StringComparison.OrdinalIgnoreCase);
-        if (isReloadOff || host?.ContentRootPath is not { Length: > 0 } root) return;
-
-        var path = Path.GetRelativePath(root, directory);
-        var isOutside = Path.IsPathRooted(path) || path.Split(Path.DirectorySeparatorChar)[0] == "..";
-        if (!isOutside) logger.DirectoryInContentRoot(node, directory);
     }
 }

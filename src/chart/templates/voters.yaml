@@ -49,7 +49,6 @@ spec:
           envFrom: {{ toJson .Values.envFrom }}
           env:
             - { name: ASPNETCORE_HTTP_PORTS, value: "{{ .Values.httpPort }}" }
-            - { name: DOTNET_hostBuilder__reloadConfigOnChange, value: "false" }
             - { name: Raft__Cluster, value: {{ include "rxraft.fullname" . | quote }} }
             - { name: Raft__IdFromHostName, value: "true" }
             - { name: Raft__Listen, value: "{{ .Values.listenAddress }}:7000" }

@@ -202,24 +202,6 @@ public sealed class RaftHostTests : IDisposable
         Assert.Equal(LogLevel.Warning, warning.Level);
     }
 
-    [Theory]
-    [InlineData("app/data", null, true)]
-    [InlineData("app/..data", null, true)]
-    [InlineData("app/data", "false", false)]
-    [InlineData("app/../data", null, false)]
-    [InlineData("app-data", null, false)]
-    public async Task Data_directory_that_the_host_watches_is_logged(string path, string? reloadConfigOnChange, bool isLogged)
-    {
-        await using var hosts = await HostCluster.StartNew(1, (builder, raft) =>
-        {
-            builder.Environment.ContentRootPath = Path.Combine(dataDirectory, "app");
-            builder.Configuration["hostBuilder:reloadConfigOnChange"] = reloadConfigOnChange;
-            builder.Services.AddRaft(raft);
-        }, $"DataDirectory={Path.Combine(dataDirectory, path)}");
-
-        Assert.Equal(isLogged, hosts.GetLogRecords().Any(record => record.Message.Contains("content root", StringComparison.Ordinal)));
-    }
-
     [Fact]
     public async Task Node_without_a_data_directory_logs_a_warning()
     {

@@ -26,7 +26,6 @@ internal abstract class Deployment : IAsyncDisposable
         foreach (var id in Ids)
         {
             var server = DescribeServer(id, CreateFolder($"{id}"));
-            server.WorkingDirectory = CreateFolder("empty");        // a host watches all files below it
             servers.Add(Process.Start(server)!);
         }
 

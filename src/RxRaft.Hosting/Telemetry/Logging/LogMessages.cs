@@ -48,11 +48,6 @@ internal static partial class LogMessages
     public static partial void SingleNodeAssumed(
         this ILogger logger, string reason, ClusterName cluster, IPEndPoint endPoint, string storage);
 
-    [LoggerMessage(44, LogLevel.Information,
-        "{Node} writes to {Directory}, inside the content root. A default host watches all files there, which can cost a fifth of the "
-        + "throughput: move the directory, or set the environment variable DOTNET_hostBuilder__reloadConfigOnChange=false")]
-    public static partial void DirectoryInContentRoot(this ILogger logger, NodeId node, string directory);
-
     [LoggerMessage(5, LogLevel.Information,
         "{Node} recovered {Entries} entries in {Changes} changes from {Segments} segments; new storage: {IsNew}")]
     public static partial void StorageRecovered(
