@@ -40,7 +40,7 @@ internal sealed class EventWriter(HttpResponse response, JsonSerializerOptions j
         bytes.AsSpan().Replace((byte)'\n', (byte)' ');
         bytes.AsSpan().Replace((byte)'\r', (byte)' ');
 
-        // The id is last, because the SseParser of .NET 10 sets its LastEventId before the event is complete.
+        // The id is last, because the SseParser of .NET 11 sets its LastEventId before the event is complete.
         WriteText($"event: {name}\ndata: ");
         response.BodyWriter.Write(bytes);
         unflushedBytes += bytes.Length;

@@ -74,7 +74,7 @@ internal sealed class CallSite
         var type = method.DeclaringType!;
         var generated = Regex.Match(method.Name + type.Name, @"<([\w.]+)>");
         while (type is { Name: ['<', ..], DeclaringType: { } outer }) type = outer;
-        return $"{type.Name.Split('`')[0]}.{(generated.Success ? generated.Groups[1].Value : method.Name)}";
+        return $"{type.GetPlainName()}.{(generated.Success ? generated.Groups[1].Value : method.Name)}";
     }
 
     /// <summary>The dependency manifest of a program says which assemblies come from its own projects, and which from packages.</summary>

@@ -19,7 +19,7 @@ internal sealed record SingletonRegistration(
 
     /// <summary>Returns the name of a class with its type arguments. It has no space, so that a label can separate names by one.</summary>
     public static string FormatClass(Type type) => type.IsConstructedGenericType
-        ? $"{type.Name.Split('`')[0]}<{string.Join(',', type.GenericTypeArguments.Select(FormatClass))}>"
+        ? $"{type.GetPlainName()}<{string.Join(',', type.GenericTypeArguments.Select(FormatClass))}>"
         : type.Name;
 
     public bool HasSameOptions(SingletonRegistration other) => OnLeaseLost == other.OnLeaseLost

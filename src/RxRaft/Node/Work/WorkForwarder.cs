@@ -18,7 +18,7 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
 {
     private readonly Lock gate = new();         // held while the observer runs, so the node never takes it
 
-    /// <summary>Not a Boolean: .NET 10 removes only null from an execution context, so a long-lived thread would keep each false.</summary>
+    /// <summary>Not a Boolean: .NET 11 removes only null from an execution context, so a long-lived thread would keep each false.</summary>
     private readonly AsyncLocal<IObserver<T>?> callingObserver = new();
 
     private volatile TaskCompletionSource<Exception?>? runEnded;

@@ -20,7 +20,7 @@ internal sealed class TypeNotKeptException(Type type, Exception? cause = null) :
     {
         if (type.IsArray) return $"{FormatName(type.GetElementType()!)}[]";
 
-        var name = (type.DeclaringType is { } outer ? $"{FormatName(outer)}." : "") + type.Name.Split('`')[0];
+        var name = (type.DeclaringType is { } outer ? $"{FormatName(outer)}." : "") + type.GetPlainName();
         return type.IsConstructedGenericType ? $"{name}<{string.Join(", ", type.GenericTypeArguments.Select(FormatName))}>" : name;
     }
 }

@@ -210,7 +210,7 @@ internal sealed class CollectionKind
         type is { IsNested: true, Name: "KeyCollection" or "ValueCollection" } || ValueShape.IsOneOf(type, typeof(ArraySegment<>));
 
     private static string GetName(Type type) =>
-        (ValueShape.IsInNamespace(type, nameof(LanguageExt)) ? "LanguageExt." : "") + type.Name.Split('`')[0];
+        (ValueShape.IsInNamespace(type, nameof(LanguageExt)) ? "LanguageExt." : "") + type.GetPlainName();
 
     /// <summary>A property of a collection that returns an <c>IComparer</c> or an <c>IEqualityComparer</c>.</summary>
     private sealed class ComparerProperty(PropertyInfo property)
@@ -233,7 +233,7 @@ internal sealed class CollectionKind
         {
             var comparer when comparer.Equals(defaultComparer) || comparer.Equals(StringComparer.Ordinal) => null,
             var comparer when comparer.Equals(StringComparer.OrdinalIgnoreCase) => IgnoreCase,
-            var comparer => comparer.GetType().Name.Split('`')[0] + " (custom)",
+            var comparer => comparer.GetType().GetPlainName() + " (custom)",
         };
     }
 }

@@ -82,5 +82,5 @@ internal static class MutableTypes
         type is { IsClass: true, Namespace: not ("System.Collections.Immutable" or "System.Collections.Frozen") }
         && type.IsAssignableTo(typeof(ICollection)) && !name.StartsWith("ReadOnly", StringComparison.Ordinal);
 
-    private static string GetName(Type type) => type.IsArray ? $"{GetName(type.GetElementType()!)}[]" : type.Name.Split('`').First();
+    private static string GetName(Type type) => type.IsArray ? $"{GetName(type.GetElementType()!)}[]" : type.GetPlainName();
 }

@@ -114,7 +114,7 @@ internal sealed class ContractReader
         // A generated context wraps some converters of the application in one of System.Text.Json.
         if (!isKnown || !ValueShape.IsLibraryType(info.Type)) return CreateCustom(info.Type);
 
-        return new(ContractForm.Scalar, info.Type.Name.Split('`')[0] + (isNumberText ? " as text" : ""));
+        return new(ContractForm.Scalar, info.Type.GetPlainName() + (isNumberText ? " as text" : ""));
     }
 
     private static ContractType CreateCustom(Type type) => new(ContractForm.Scalar, ContractType.Custom.Kind) { Declaration = type };
@@ -137,7 +137,7 @@ internal sealed class ContractReader
 
         // Behind an interface, a collection may be written with a CollectionLabel, which the reader of a class does not expect.
         var mayHaveLabel = type.IsInterface && CollectionConverters.Contains(info.Converter);
-        return new(form, mayHaveLabel ? $"{kind} ({type.Name.Split('`')[0]})" : kind) { PairNames = pairNames };
+        return new(form, mayHaveLabel ? $"{kind} ({type.GetPlainName()})" : kind) { PairNames = pairNames };
     }
 
     /// <remarks>
@@ -166,7 +166,7 @@ internal sealed class ContractReader
             : CreateCustom(property.PropertyType)
         select new ContractPart(property.Name, type)
         {
-            Source = $"{info.Type.Name.Split('`')[0]}.{(property.AttributeProvider as MemberInfo)?.Name ?? property.Name}",
+            Source = $"{info.Type.GetPlainName()}.{(property.AttributeProvider as MemberInfo)?.Name ?? property.Name}",
             Levels = StoredMembers.GetLevels(property),
             Default = StoredMembers.DescribeOmittedValue(info, property),
             TupleNames = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<TupleElementNamesAttribute>() is { } tuples

@@ -40,7 +40,7 @@ internal abstract class CaseConverter<T> : JsonConverter<T>, ICaseConverter
     protected abstract T ReadCase(ref Utf8JsonReader reader, JsonSerializerOptions options);
 
     protected static JsonException CreateMalformed() =>
-        new($"{typeof(T).Name.Split('`')[0]} needs an object whose only member names its case");
+        new($"{typeof(T).GetPlainName()} needs an object whose only member names its case");
 }
 
 /// <summary>Supplies the contracts of the types that have an <see cref="ICaseConverter"/> in the options.</summary>

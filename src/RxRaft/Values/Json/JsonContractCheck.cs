@@ -86,10 +86,8 @@ internal sealed class JsonContractCheck
 
         return DeclaredPart.FindDerivedTypes(type, type.Assembly).Union(DeclaredPart.FindDerivedTypes(type, other))
             .Where(derived => !derived.IsAbstract && !union.DerivedTypes.Any(listed => listed.DerivedType == derived))
-            .Select(derived => $"{path} can have the type {GetPlainName(derived)}, which is not listed: "
-                + $"add [JsonDerivedType(typeof({GetOpenName(derived)}), \"{GetPlainName(derived)}\")] to {GetOpenName(type)}");
-
-        static string GetPlainName(Type named) => named.Name.Split('`')[0];
+            .Select(derived => $"{path} can have the type {derived.GetPlainName()}, which is not listed: "
+                + $"add [JsonDerivedType(typeof({GetOpenName(derived)}), \"{derived.GetPlainName()}\")] to {GetOpenName(type)}");
 
         static string GetOpenName(Type named) =>
             named.Name.Split('`') is [var name, _] ? $"{name}<{new string(',', named.GenericTypeArguments.Length - 1)}>" : named.Name;
