@@ -101,14 +101,15 @@ internal sealed class Exports(Swarm swarm)
 
     private async Task CallPartnerAsync(SwarmProcess process, TimeProvider time, CancellationToken stop)
     {
-        var end = swarm.Now + timeout;
+        // Not swarm.Now: that leaves out skipped time, so the call could last long enough to count as progress.
+        var start = time.GetTimestamp();
         TimeSpan askedAt;
         do
         {
             askedAt = swarm.Now;
             await Task.Delay(Step, time, stop);
         }
-        while (active.Contains(Silent) && swarm.Now < end);
+        while (active.Contains(Silent) && time.GetElapsedTime(start) < timeout);
 
         if (active.Contains(Deadly)) await DieAsync(process, hasLostLease: swarm.Now - askedAt > Lifetime);
         if (active.Count > 0)
