@@ -34,6 +34,10 @@ public sealed class RequestOutcomeTests
         Assert.Equal([new Outcome.Applied(8), .. All[1..]], All.Select(outcome => outcome.Map(result => result + 1)));
 
     [Fact]
+    public void Mapping_keeps_the_exception() =>
+        Assert.Same(Failure.Exception, Assert.IsType<Outcome.Failed>(Failure.Map(result => result + 1)).Exception);
+
+    [Fact]
     public void Failures_are_compared_without_the_exception_because_other_nodes_lack_it()
     {
         var remote = Assert.IsType<Outcome.Failed>(Failure.WithoutException());

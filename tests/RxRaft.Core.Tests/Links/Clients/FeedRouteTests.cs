@@ -90,6 +90,14 @@ public sealed class FeedRouteTests
     }
 
     [Fact]
+    public void Reset_is_not_accepted_while_the_client_still_connects_to_another_node()
+    {
+        Change(new RouteInput.LinkChanged(2, new LinkCondition.Connecting()));
+
+        Assert.Equal([new Unsubscribe()], run.When(new ResetRequired(Cause: 7)));
+    }
+
+    [Fact]
     public void New_subscription_fails_if_all_nodes_are_full()
     {
         run.Given(Full);

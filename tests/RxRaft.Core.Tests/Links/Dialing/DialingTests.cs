@@ -22,6 +22,14 @@ public sealed class DialingTests
     }
 
     [Fact]
+    public void At_most_64_attempts_overlap()
+    {
+        var further = Dial(Peer with { ProbeInterval = Ms(1) }, V4).WaitUntil(1_999);
+
+        Assert.Equal(63, further.Count(step => step.Effect is Connect));
+    }
+
+    [Fact]
     public void Client_makes_one_attempt_at_a_time_until_its_timeout()
     {
         var run = Dial(Client, V4);
@@ -123,6 +131,20 @@ public sealed class DialingTests
         var reports = Dial(Peer, V4).WaitUntil(2_100).Select(step => step.Effect).OfType<ReportFailure>();
 
         Assert.Equal([true, false, false], reports.Select(report => report.IsNew));
+    }
+
+    [Fact]
+    public void Failures_are_listed_by_how_far_they_got_and_then_by_family_and_address()
+    {
+        ConnectFailure[] ordered =
+        [
+            new(ConnectStep.Tls, V6, ConnectError.Rejected, "rejected"),
+            new(ConnectStep.Tcp, V4, ConnectError.Refused, "refused"),
+            new(ConnectStep.Tcp, V4 with { Host = "9.0.0.1" }, ConnectError.Refused, "refused"),
+            new(ConnectStep.Tcp, V6 with { Host = "2001:db8::1" }, ConnectError.Refused, "refused"),
+        ];
+
+        Assert.Equal(ordered, new FailedAttempt(Name, toSeq(ordered).Rev()).Failures.ToArray());
     }
 
     [Fact]

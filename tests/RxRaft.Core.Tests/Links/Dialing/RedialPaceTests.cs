@@ -22,6 +22,15 @@ public sealed class RedialPaceTests
     }
 
     [Fact]
+    public void Peer_backs_off_after_too_many_handshakes_without_a_connection()
+    {
+        var twice = ShakeHands(ShakeHands(Peer with { Options = Peer.Options with { MaxQuickHandshakes = 2 } }));
+
+        Assert.Equal(Time(10), twice.NextAttempt);
+        Assert.InRange(ShakeHands(twice).NextAttempt.SinceStart, Ms(50), Ms(100));
+    }
+
+    [Fact]
     public void Client_backs_off_further_after_every_failure()
     {
         Assert.InRange(Fail(Fail(Client, Refused), TimedOut).NextAttempt.SinceStart, Ms(100), Ms(200));
@@ -78,6 +87,8 @@ public sealed class RedialPaceTests
     {
         Assert.Equal(Now, Fail(Peer, Rejected).RetryNow().NextAttempt);
     }
+
+    private static RedialPace ShakeHands(RedialPace pace) => pace.OnAttemptStarted(Now).OnHandshakeStarted(Now);
 
     private static RedialPace Fail(RedialPace pace, ConnectError outcome) => pace.OnAttemptStarted(Now).OnFailure(outcome, Now);
 }

@@ -70,6 +70,15 @@ public sealed class LeaderFitnessTests
     }
 
     [Fact]
+    public void Handover_for_a_stalled_command_does_not_prevent_one_for_code_that_only_a_leader_runs()
+    {
+        var first = Report(Leader.Process(Stalled).State, applied: 4);
+        var again = (Leader with { Preference = first.State.Preference }).Process(SlowRead).State;
+
+        Assert.Equal((true, true), (StartsTransfer(first), StartsTransfer(Report(again, applied: 1))));
+    }
+
+    [Fact]
     public void Node_that_leads_again_while_the_same_run_is_stuck_hands_over_again()
     {
         var stuck = Leader.Process(Stuck).State;

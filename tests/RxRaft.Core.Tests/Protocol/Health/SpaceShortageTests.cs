@@ -85,6 +85,18 @@ public class SpaceShortageTests
     }
 
     [Fact]
+    public void Rejection_does_not_name_a_learner_because_no_command_needs_its_space()
+    {
+        var sent = ClientScenario.CreateLeader(cluster: new ClusterConfiguration.Simple(NodeSet.Of(S1, S2), NodeSet.Of(S3)))
+            .TickAtDeadline().State;
+        var reply = Messages.AppendSucceeded(sent) with { Shortage = Shortage.Disk };
+
+        var rejection = SpaceShortage.FindRefusal(sent.Receive(S2, reply).State.Receive(S3, reply).State, isEssential: false);
+
+        Assert.StartsWith("too little disk space at S2;", rejection?.Reason);
+    }
+
+    [Fact]
     public void Space_of_a_follower_that_is_down_does_not_count_for_long()
     {
         SetSpace(DiskSpace.Critical, followers[0]);

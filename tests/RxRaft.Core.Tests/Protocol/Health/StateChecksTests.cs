@@ -68,6 +68,10 @@ public class StateChecksTests
     public void Delayed_digest_does_not_replace_a_newer_one() =>
         Assert.Single(Compute(Report(Report(Given.Follower(), S2, Other), S2, Own with { LastApplied = At(1, 1) }), Own).Alarms);
 
+    [Fact]
+    public void Member_that_computes_the_same_entry_again_replaces_its_digest() =>
+        Assert.Empty(Report(Report(Compute(Given.Follower(), Own), S2, Other), S2, Own).Alarms);
+
     [Theory]
     [InlineData(1, 7, 8, false, false)]     // a newer serializer
     [InlineData(1, 8, 7, true, false)]

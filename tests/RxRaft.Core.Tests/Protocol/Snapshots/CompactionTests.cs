@@ -305,6 +305,16 @@ public class CompactionTests
     }
 
     [Fact]
+    public void Snapshot_of_the_last_entry_that_could_be_applied_continues()
+    {
+        var takingSnapshot = CreateFollower(commit: 4).Applied().State;
+
+        var stopped = takingSnapshot.Process(new Input.ApplyStopped(new(4), "too old")).State;
+
+        Assert.Equal(Index(4), ((LogPosition)stopped.Compaction.SnapshotInProgress).Index);
+    }
+
+    [Fact]
     public void Failed_snapshot_keeps_the_log_and_raises_an_alarm_until_one_succeeds()
     {
         var takingSnapshot = CreateFollower(commit: 4).Applied().State;

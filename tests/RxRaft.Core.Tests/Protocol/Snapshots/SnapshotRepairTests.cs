@@ -56,6 +56,16 @@ public class SnapshotRepairTests
         Assert.Equal(LogIndex.Zero, step.State.CommitIndex);
     }
 
+    [Fact]
+    public void Follower_that_has_stopped_applying_commits_entries_if_its_snapshot_is_intact()
+    {
+        var follower = Given.FollowerOf(S2).Process(new Input.ApplyStopped(LogIndex.Zero, "too old")).State;
+
+        var step = follower.Receive(S2, Messages.Append(3, follower.LastLog, [3, 3], commit: 2));
+
+        Assert.Equal((Index(2), LogIndex.Zero), (step.State.CommitIndex, step.Reply<AppendEntriesReply>().AwaitedSnapshotIndex));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
