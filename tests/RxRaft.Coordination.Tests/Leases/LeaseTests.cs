@@ -262,6 +262,21 @@ public sealed class LeaseTests
         Assert.Equal((true, Seconds(110)), (restored.IsRevoked, restored.Deadline));
     }
 
+    [Theory]
+    [InlineData(2, 10), InlineData(30, 30), InlineData(600, 60)]
+    public void Restore_pauses_for_the_longest_lifetime_so_far_but_from_10_s_to_a_minute(int longest, int pause)
+    {
+        var ended = Apply(Apply(new(), Opening with { Lifetime = Seconds(longest) }, index: 1), new LeaseCommand.Close(Id), index: 2);
+        var backup = Apply(ended, Opening with { Lease = Id with { Number = 3 }, Lifetime = Seconds(1) }, index: 3);
+
+        var restored = Expire(backup.ApplyRestore(default), seconds: 0);
+
+        Assert.Equal((true, false), (Expire(restored, pause - 0.1).IsPaused, Expire(restored, pause).IsPaused));
+
+        static LeaseTable Expire(LeaseTable table, double seconds) =>
+            table.Apply(new LeaseCommand.Expire(), new() { ElapsedTime = Seconds(seconds) }).Table;
+    }
+
     [Fact]
     public void Invalid_option_is_refused_with_its_range()
     {

@@ -96,6 +96,36 @@ public sealed class WorkerScheduleTests
     }
 
     [Fact]
+    public void Process_whose_last_member_has_left_opens_no_further_lease()
+    {
+        run.Given(new LeaveRequested(Member), new ReportApplied(2, default));
+
+        Assert.Empty(run.When(new LeaseLost(1, "test")).OfType<WorkerEffect.HoldLease>());
+    }
+
+    [Fact]
+    public void Join_is_logged_only_for_the_first_report_of_a_member()
+    {
+        run.Given(new Joined(Second, "h", "", Partitions: 1));
+        Assert.Equal([new WorkerEffect.Log(WorkerNotice.Joined, "h", $"{Second}")], run.When(new ReportApplied(2, default)));
+
+        run.Given(new WorkAdded(Second, Work: 2));
+
+        Assert.Empty(run.When(new ReportApplied(3, default)));
+    }
+
+    [Fact]
+    public void Refused_member_tries_again_after_three_seconds_and_logs_only_the_first_refusal()
+    {
+        var refusals = Prelude.Array(new MemberRefusal(Second, "full"));
+        run.Given(new Joined(Second, "h", "", Partitions: 1));
+        Assert.Equal([new WorkerEffect.Log(WorkerNotice.JoinRefused, "h", "full")], run.When(new ReportApplied(2, refusals)));
+
+        Assert.True(run.WaitUntil(5_000) is [(3_000, WorkerEffect.Report)]);
+        Assert.Empty(run.When(new ReportApplied(3, refusals)));
+    }
+
+    [Fact]
     public void Failed_observation_is_logged_only_for_the_current_lease()
     {
         run.Given(new LeaseLost(1, "test"), new LeaseHeld(2, Lease));

@@ -260,6 +260,34 @@ public sealed class WorkerStateMachineTests
     }
 
     [Fact]
+    public void Work_at_a_fallback_continues_there_for_a_minute_when_its_preferred_owner_changes()
+    {
+        StartAtFallback();
+        ReportOn(0, report => report with { HasProgress = true });
+        Join(2);
+
+        Report(1, CreateMember(1) with { HasLeft = true });
+
+        Wait(seconds: 59);
+        Assert.Single(GetTokens(3));
+        Wait(seconds: 1);
+        Assert.Empty(GetTokens(3));
+    }
+
+    [Fact]
+    public void Fallback_that_becomes_the_preferred_owner_keeps_its_token_and_has_no_failback()
+    {
+        StartAtFallback();
+        ReportOn(0, report => report with { HasProgress = true });
+        var tokens = GetTokens(3);
+
+        Report(1, CreateMember(1) with { HasLeft = true });
+
+        Assert.Equal(tokens, GetTokens(3));
+        Assert.True(Group.Records[0] is { Fallback: null, LeavesAt: null });
+    }
+
+    [Fact]
     public void Partition_that_is_stuck_at_every_member_moves_only_with_a_backoff()
     {
         StartAtFallback();

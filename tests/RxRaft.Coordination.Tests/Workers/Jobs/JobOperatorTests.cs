@@ -119,6 +119,18 @@ public sealed class JobOperatorTests : JobScenario
         Assert.Throws<RaftRequestException>(() => Fleet.Operate(operations => operations.RemoveJobAsync("report")));
     }
 
+    [Fact]
+    public void Job_can_be_removed_after_its_only_process_has_crashed()
+    {
+        AddReplicas("a");
+        Cluster.KillProcess(Clients["a"]);
+        Fleet.Advance(15);
+
+        Fleet.Operate(operations => operations.RemoveJobAsync("report"));
+
+        Assert.Empty(Fleet.Operate(operations => operations.GetJobsAsync()));
+    }
+
     [Theory]
     [InlineData(true), InlineData(false)]
     public void Skip_ends_only_the_occurrence_that_hangs_or_fails(bool hangs)

@@ -67,6 +67,24 @@ public sealed class JobReducerTests
         Assert.Equal(JobOutcome.Completed, job.History.Single().Outcome);
     }
 
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void Skip_of_an_occurrence_that_was_given_up_ends_the_alarm_unless_a_later_one_has_begun(bool hasLaterOne)
+    {
+        foreach (var hours in new[] { 3, 4 })
+        {
+            Ask(hours);
+            End(AttemptOutcome.Failed, hours);
+        }
+
+        if (hasLaterOne) Ask(hours: 27);
+        Assert.Equal((JobOutcome.GivenUp, true), (job.History.Single().Outcome, job.IsFailing));
+
+        Step(new JobInput.Requested(new JobAction.Skip(Midnight.AddHours(3)), "ada"), hours: hasLaterOne ? 27 : 5);
+
+        Assert.Equal(hasLaterOne, job.IsFailing);
+    }
+
     [Fact]
     public void Manual_run_just_before_an_occurrence_is_not_overdue_at_once()
     {
