@@ -1,5 +1,5 @@
 # Three nodes. The image is built by:
-#   dotnet publish samples/RxRaft.Samples.KeyValue -c Release -t:PublishContainer -p:ContainerImageTag=0.1.0
+#   dotnet publish samples/RxRaft.Samples.KeyValue -c Release -t:PublishContainer -p:ContainerImageTag=0.2.0
 # Two secrets have to be there before: 'keyvalue' with the key 'password', and 'keyvalue-tls' with ca.pem and, for each pod,
 # its certificate and key: keyvalue-0.pem names node 1, as rxraft://kv/1, and goes with keyvalue-0.key; and so on.
 # Renewed certificates in that secret need no restart.
@@ -59,7 +59,7 @@ spec:
       securityContext: { fsGroup: 1654, runAsNonRoot: true, runAsUser: 1654 }
       containers:
         - name: keyvalue
-          image: rxraft-keyvalue:0.1.0
+          image: rxraft-keyvalue:0.2.0
           command: ["dotnet", "/app/RxRaft.Samples.KeyValue.dll"]
           args:
             - --id-from-host-name                 # keyvalue-0 is node 1, and so on
