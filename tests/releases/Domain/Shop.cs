@@ -19,6 +19,9 @@ public sealed class Shop(int maxFeatureLevel = 2) : RaftStateMachine<ShopState>(
 
     public static readonly RaftQuery<ShopState, Guid, Order?> OrderById = new("order", (state, id) => state.Orders.GetValueOrDefault(id));
 
+    /// <summary>Keeps timers from firing, so that a timer that is due can be stored and read. It changes no rule.</summary>
+    public bool SuspendsTimers { get; init; }
+
     public override int MaxFeatureLevel => maxFeatureLevel;
 
     public override ShopState InitialState => new(
@@ -35,6 +38,8 @@ public sealed class Shop(int maxFeatureLevel = 2) : RaftStateMachine<ShopState>(
 
     public override RaftTimer<ShopState>? GetNextTimer(ShopState state)
     {
+        if (SuspendsTimers) return null;
+
         var open = state.Orders.Values.Where(order => order.Status == OrderStatus.Open);
         var toExpire = open.MinBy(order => (order.ExpiresAt, order.Id));
         var paid = state.Orders.Values.Where(order => order is { Status: OrderStatus.Paid, Details.ShipAt: not null });

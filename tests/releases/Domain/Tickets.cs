@@ -6,7 +6,7 @@ using System.IO;
 namespace RxRaft.Releases.Domain;
 
 /// <summary>A named state machine that issues numbers. Its state, its command and its result have serializers of the user's.</summary>
-public sealed class Tickets : RaftStateMachine<TicketCounter>
+public class Tickets : RaftStateMachine<TicketCounter>
 {
     public override string Name => "tickets";
 
