@@ -11,7 +11,8 @@ public sealed class ReplayTests
     {
         var events = JournalReplay.Run(ClusterCopy.GetFolder(version).Journal).ToList();
 
-        Assert.Empty(events.OfType<ReplayEvent.Diverged>().Select(diverged => $"step {diverged.Number}: {diverged.Description}"));
+        var diverged = events.OfType<ReplayEvent.Diverged>().FirstOrDefault();
+        Assert.True(diverged is null, $"{diverged?.File}, step {diverged?.Number}: {diverged?.Description}");
         Assert.DoesNotContain(events, replayed => replayed is ReplayEvent.Halted or ReplayEvent.Torn);
         Assert.Contains(events, replayed => replayed is ReplayEvent.Stepped);
         Assert.IsType<ReplayEvent.Stopped>(events[^1]);

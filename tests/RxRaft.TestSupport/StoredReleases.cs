@@ -12,7 +12,10 @@ public static class StoredReleases
         new DirectoryInfo(Root).EnumerateDirectories().Select(folder => folder.Name).Where(name => char.IsAsciiDigit(name[0])).Order();
 
     /// <summary>The <see cref="Versions"/>; but only a new one while .ci/write-release-data records it.</summary>
-    public static IEnumerable<string> RecordedVersions => NewRecordings is null ? Versions : ["new"];
+    public static IEnumerable<string> RecordedVersions => IsRecording ? ["new"] : Versions;
+
+    /// <summary>Whether a new release is being recorded. Only then is the slow check of determinism worth its time.</summary>
+    public static bool IsRecording => NewRecordings is not null;
 
     private static string Root => Path.Combine(SourceTree.Root, "tests", "releases");
 

@@ -17,8 +17,6 @@ internal sealed class ClusterWriter(ReleaseFolder folder, bool takesSnapshot)
     /// <summary>The address in the data. Nothing can listen there, so a test that opens the data calls no stranger.</summary>
     private const string StoredAddress = "127.0.0.1:0";
 
-    private const int IdleEntries = 4;
-
     private readonly string name = takesSnapshot ? ReleaseFolder.WithSnapshot : ReleaseFolder.WithoutSnapshot;
     private readonly CoordinationHistory coordination = new();
 
@@ -29,10 +27,6 @@ internal sealed class ClusterWriter(ReleaseFolder folder, bool takesSnapshot)
         {
             await WriteRoundAsync(first, round: 1);
             await Polling.WaitUntilAsync(async () => HasFinishedFirstRound(await first.Shop.ReadStateAsync()));
-
-            // While a timer waits, an idle leader writes its clock into the log.
-            var idleIndex = first.Node.Status.LastIndex.Value;
-            await Polling.WaitUntilAsync(() => Task.FromResult(first.Node.Status.LastIndex.Value >= idleIndex + IdleEntries));
         }
 
         var shop = new Shop(maxFeatureLevel: takesSnapshot ? 2 : 1) { SuspendsTimers = true };

@@ -57,7 +57,9 @@ public static class ShopHistory
 
     private static async Task WriteOrdersAsync(IRaftClient<ShopState> shop, int round)
     {
-        await shop.ProposeAsync(CreateOrder(round, Purpose.Expiring, TimeSpan.FromMilliseconds(50), shipAt: null));
+        // While the timer of the first round waits, the leader writes ticks of its clock into the log.
+        var payWithin = TimeSpan.FromMilliseconds(round == 1 ? 4_000 : 50);
+        await shop.ProposeAsync(CreateOrder(round, Purpose.Expiring, payWithin, shipAt: null));
         await shop.ProposeAsync(CreateOrder(round, Purpose.Shipping, Never, Past));
         await shop.ProposeAsync(new Pay(GetShippingOrder(round), new Payment.Card("0042")));
 
