@@ -17,11 +17,16 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          fetch-depth: 0                                    # .ci/previous-packages builds the previous release
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 11.0.100                          # the SDK of the lock files, see CONTRIBUTING.md
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet     # apart from the newer SDKs of the runner
+      - uses: actions/cache@v5
+        with:
+          path: ~/.cache/rxraft
+          key: previous-packages-${{ hashFiles('Directory.Build.*', '.ci/previous-packages') }}     # these name the commit and the SDK
       - run: .ci/run
       - name: Keep the recordings of failed simulations
         if: failure()

@@ -17,6 +17,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          fetch-depth: 0                                    # .ci/previous-packages builds the previous release
       - name: Check that tag, version and changelog agree
         run: |
           mkdir "$RUNNER_TEMP/release"
