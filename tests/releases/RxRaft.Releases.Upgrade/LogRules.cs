@@ -11,7 +11,8 @@ internal static class LogRules
     /// <summary>What a stopped node or a busy computer causes within one release, too.</summary>
     private static readonly Regex Expected = new(
         "Alarm (MemberUnreachable|TimeoutsTooShort|StateMachineStalled|WritesStalled|PartitionsUnserved|JobOverdue):"
-        + "|(rejected|failed), (TimedOut|NodeStarting):");
+        + "|(rejected|failed), (TimedOut|NodeStarting):"
+        + "|rejected, NotRaft: The connection ended during the handshake");
 
     /// <summary>A cluster that was restored under another name pauses its outbox.</summary>
     private static readonly Regex ExpectedInClone = new("Alarm OutboxPaused:");
