@@ -103,7 +103,7 @@ internal sealed class ClusterChecks(Deployment deployment, Load load)
         await deployment.WaitUntilAsync(() => process.Exited.IsCompleted, () => $"{release} refuses the directory of {node}");
 
         var output = process.GetText();
-        var reason = Regex.Match(output, @"[^:\n]*\b(format|library level|RxRaft) \d.*");
+        var reason = Regex.Match(output, @"[^:\n]*\b(format|library level|RxRaft) \d[^:\n]*");
         var blamesData = output.Contains("damaged", StringComparison.OrdinalIgnoreCase);
         if (await process.Exited == 0 || !reason.Success || blamesData)
             throw new CheckException($"{release} must fail on the directory of {node}, name a version, and not call it damaged:\n{output}");
