@@ -24,8 +24,10 @@ public static class Raft
         string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel,
         IReadOnlyList<StateMachineSupport>? stateMachines = null, IReadOnlyList<RecordedContract>? contracts = null)
     {
-        Require(recovered.Log.Configuration.Metadata.LibraryLevel <= maxLibraryLevel,
-            "a node understands the library level of its log; this one needs a newer version of RxRaft");
+        var level = recovered.Log.Configuration.Metadata.LibraryLevel;
+        Require(level <= maxLibraryLevel,
+            $"a node understands the library level of its log; this one has {LibraryLevels.Describe(maxLibraryLevel)} "
+            + $"and a log of level {level}, so it needs a newer version of RxRaft");
         Require(recovered.Metadata is not null || recovered.Log.Configuration.IsEmpty,
             "a storage keeps the Metadata of its writes; this one has returned a log without it");
 

@@ -103,7 +103,8 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
         }
         catch (JsonException)
         {
-            throw CreateFailure(request, "answered, but not like the endpoints of MapRaft");
+            throw CreateFailure(request, $"answered, but not like the endpoints of MapRaft in RxRaft {LibraryRelease.Own}; "
+                + "if the node has a newer version, upgrade this tool");
         }
         catch (HttpRequestException failure) when (failure is { HttpRequestError: HttpRequestError.SecureConnectionError }
             or { InnerException: ConnectFailedException { Failures.Head: { Step: ConnectStep.Tls, Error: ConnectError.Rejected } } })

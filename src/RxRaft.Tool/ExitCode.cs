@@ -34,6 +34,7 @@ internal static class ExitCodes
     {
         ToolException known => known.Code,
         OperationCanceledException => ExitCode.Interrupted,
+        InvalidBackupException { IsIntact: true } => ExitCode.Refused,
         StorageCorruptionException or InvalidBackupException => ExitCode.Damaged,
         UnauthorizedAccessException or { InnerException: UnauthorizedAccessException } => ExitCode.NotAllowed,
         FileNotFoundException or DirectoryNotFoundException or ArgumentException => ExitCode.Usage,

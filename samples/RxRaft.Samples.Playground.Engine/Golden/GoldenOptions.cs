@@ -41,6 +41,7 @@ internal static class GoldenOptions
         var (limits, snapshots) = (new Limits(), new SnapshotPolicy());
         return ProtocolOptions.Paper with
         {
+            HoldUpgrades = true,        // at the first library level, the first entry is a no-op, as in the dissertation
             MinElectionTimeout = TimeSpan.FromMilliseconds(electionTimeout.Min),
             MaxElectionTimeout = TimeSpan.FromMilliseconds(electionTimeout.Max),
             Limits = limits with

@@ -90,7 +90,7 @@ internal sealed class JournalIndex
         }
         catch (Exception exception)         // a crafted state can fail in the constructor of any of its parts
         {
-            Problem = exception is StorageCorruptionException
+            Problem = exception is StorageCorruptionException or StorageUnusableException
                 ? exception.Message
                 : TextFormat.Invariant($"{Name} is damaged at byte {BytesRead}: {exception.Message.TrimEnd('.')}");
         }
@@ -128,12 +128,10 @@ internal sealed class JournalIndex
         }
     }
 
-    /// <summary>Checks the first record of a file. A checkpoint and a header have the same first two fields.</summary>
+    /// <summary>Checks the first record of a file.</summary>
     private bool HasKnownFormat(ReadOnlySpan<byte> message)
     {
-        var first = Journals.FormatInfo.Parser.WithDiscardUnknownFields(true).ParseFrom(message);
-        if (first.Format != JournalRecordFormat.Version)
-            Problem = $"{Name} has format {first.Format}, written by RxRaft {first.LibraryVersion}, so open it with that version";
+        if (JournalReader.FindFormatProblem(message) is { } problem) Problem = $"{Name} {problem}";
         return Problem is null;
     }
 

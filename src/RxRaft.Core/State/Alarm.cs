@@ -30,11 +30,12 @@ public sealed record AlarmKind(string Name)
 {
     /// <summary>
     /// Another node rejects this one. Its directory was wiped, restored or copied, or belongs to another cluster; or the node was
-    /// removed, or announces the address of another member.
+    /// removed, announces the address of another member, or has a version of RxRaft below the cluster's library level.
     /// </summary>
     /// <remarks>
     /// Correct <c>Peers</c>, or mount the right disk. If the data is lost, start the node with an empty directory and run <c>rxraft
-    /// replace</c>. If there are two clusters, first find out which one has your data: it may be that of the rejected node.
+    /// replace</c>. If there are two clusters, first find out which one has your data: it may be that of the rejected node. If
+    /// the message names two versions, upgrade RxRaft at this node.
     /// </remarks>
     public static readonly AlarmKind IdentityRejected = new(nameof(IdentityRejected));
 
@@ -169,10 +170,13 @@ public sealed record AlarmKind(string Name)
     /// <remarks>Renew the certificate, or correct the clock.</remarks>
     public static readonly AlarmKind CertificateExpiring = new(nameof(CertificateExpiring));
 
-    /// <summary>The node has had no connection to another member for a minute, or has no address for it.</summary>
+    /// <summary>
+    /// The node has had no connection to another member for a minute, or has no address for it. Or the two have not understood each other
+    /// for 6 s, as when their versions of RxRaft are too far apart.
+    /// </summary>
     /// <remarks>
     /// Start that member, or repair the network. <c>rxraft add ID ADDRESS</c> corrects its address. If it is gone for good, run <c>rxraft
-    /// remove ID</c>.
+    /// remove ID</c>. If the message names two versions, run the same one at both nodes.
     /// </remarks>
     public static readonly AlarmKind MemberUnreachable = new(nameof(MemberUnreachable));
 

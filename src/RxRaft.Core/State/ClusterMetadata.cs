@@ -4,7 +4,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>What a cluster has agreed on besides its members. It is part of each configuration, and so replicated like them.</summary>
 /// <param name="LibraryLevel">
-/// The version of the formats that all members understand. The log contains only kinds of entries of this level or a lower one.
+/// The version of RxRaft's own formats and replicated rules. The entries after this configuration have the meaning of that level.
 /// </param>
 /// <param name="Identity">Distinguishes the cluster from others with the same name.</param>
 /// <param name="Timeouts">The timeouts that all members use, whatever their own settings are.</param>
@@ -19,10 +19,10 @@ public sealed record ClusterMetadata(
 {
     /// <summary>The highest library level that this version of RxRaft understands.</summary>
     /// <remarks>
-    /// A version that adds a kind of entry raises this number, and appends such an entry only if the configuration has the new level.
-    /// The leader records that level when all members run the new version.
+    /// A version that adds a kind of entry, or changes what an entry means, raises this number. It keeps the old behavior until the
+    /// configuration has the new level. The leader records that level when all members run the new version.
     /// </remarks>
-    public const int MaxLibraryLevel = 1;
+    public const int MaxLibraryLevel = 2;
 
     /// <summary>The metadata of a mere list of members, and of a node that has not joined a cluster.</summary>
     public static readonly ClusterMetadata Empty = new(LibraryLevel: 0, ClusterIdentity.None, default, [], []);

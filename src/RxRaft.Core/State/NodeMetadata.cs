@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Text.Json.Serialization;
 
 namespace RxRaft.Protocol;
 
@@ -37,6 +38,10 @@ public sealed record NodeInfo(
 
     /// <summary>The address that the node announces for <see cref="ClusterMetadata.Addresses"/>; null if it has none.</summary>
     public string? Address { get; init; }
+
+    /// <summary>The release of RxRaft that has introduced <see cref="LibraryLevel"/>; null if this program knows that level.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NewerRelease { get; init; }
 
     /// <summary>Returns the highest level of a state machine; 0 if the node lacks it.</summary>
     internal int GetMaxFeatureLevel(string name) => FindMachine(name)?.MaxFeatureLevel ?? 0;

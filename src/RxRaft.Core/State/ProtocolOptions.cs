@@ -54,8 +54,8 @@ public sealed record ProtocolOptions
     public bool CheckReplay { get; init; } = true;
 
     /// <summary>
-    /// Whether new feature levels and state machines wait for <c>rxraft finish-upgrade</c>, so that each release can be rolled back until
-    /// then. One member with this option is enough. A new cluster then begins at its lowest levels. Default: false.
+    /// Whether new feature levels, state machines and library levels wait for <c>rxraft finish-upgrade</c>, so that each release can be
+    /// rolled back until then. One member with this option is enough. A new cluster then begins at its lowest levels. Default: false.
     /// </summary>
     public bool HoldUpgrades { get; init; }
 

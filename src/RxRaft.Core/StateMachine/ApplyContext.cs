@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace RxRaft;
 
 /// <summary>The feature level, time and index of a command. They are the same at every node, and in every replay.</summary>
@@ -33,6 +35,12 @@ public readonly record struct ApplyContext
     /// If the leader has seen no agreement since its start, the wall clock may be wrong: see <see cref="AlarmKind.WallClockDisagrees"/>.
     /// </remarks>
     public DateTimeOffset WallClock { get; init; }
+
+    /// <summary>The version of RxRaft's own rules for the command, from 1. The state machines of its packages change with it.</summary>
+    /// <remarks>It is not stored with a context, whose stored form is that of an application's types.</remarks>
+    [Experimental("RXRAFT001")]
+    [JsonIgnore]
+    public int LibraryLevel { get => field + 1; init => field = value - 1; }
 
     /// <summary>Whether a leader only tries the command of a timer, to find the next one. The outcome is thrown away.</summary>
     internal bool IsLookahead { get; init; }

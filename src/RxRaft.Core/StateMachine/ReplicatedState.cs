@@ -10,6 +10,9 @@ internal sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TS
     /// <summary>The feature level of the next command.</summary>
     public int FeatureLevel { get; init; } = 1;
 
+    /// <summary>The library level of the next entry. A snapshot has it in its configuration, and not in its bytes.</summary>
+    public int LibraryLevel { get; init; } = LibraryLevels.First;
+
     /// <summary>The <see cref="ApplyContext.ElapsedTime"/> of the last command or tick.</summary>
     public TimeSpan ElapsedTime { get; init; }
 
@@ -23,6 +26,10 @@ internal sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TS
 
     /// <summary>Creates a builder that starts with this state and applies entries. This state does not change.</summary>
     public ReplicatedStateBuilder<TState, TResult> ToBuilder() => new(this);
+
+    /// <summary>Creates a builder for the entries after a snapshot, from which this state was read.</summary>
+    public ReplicatedStateBuilder<TState, TResult> ToBuilder(Snapshot snapshot, string machineName) =>
+        new(this) { MachineName = machineName, LibraryLevel = LibraryLevels.GetActive(snapshot.Configuration.Metadata) };
 }
 
 /// <summary>Applies log entries to the replicated state.</summary>
@@ -158,6 +165,7 @@ internal static class ReplicatedState
     private static Option<RequestOutcome<TResult>> ApplyMetadata<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, ClusterMetadata metadata)
     {
+        builder.LibraryLevel = LibraryLevels.GetActive(metadata);
         var level = metadata.GetFeatureLevel(builder.MachineName);
         var isRestore = metadata.RestoreIndex == builder.LastApplied;
         builder.AwaitsRestore |= isRestore;

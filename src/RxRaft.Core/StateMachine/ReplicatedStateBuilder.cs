@@ -19,6 +19,7 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     {
         (LastApplied, State, sessions) = (replica.LastApplied, replica.State, replica.Sessions);
         (FeatureLevel, ElapsedTime) = (replica.FeatureLevel, replica.ElapsedTime);
+        LibraryLevel = replica.LibraryLevel;
         Keys = new(replica.KeyedResults);
         WallClock = replica.WallClock;
         AwaitsRestore = replica.AwaitsRestore;
@@ -35,6 +36,7 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     public ReplicatedState<TState, TResult> ReplicatedState => new(LastApplied, State, RemoveExpiredSessions())
     {
         FeatureLevel = FeatureLevel,
+        LibraryLevel = LibraryLevel,
         ElapsedTime = ElapsedTime,
         WallClock = WallClock,
         KeyedResults = Keys.ToImmutable(),
@@ -45,6 +47,9 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     internal string MachineName { get; init; } = StateMachineLevel.Main;
 
     internal int FeatureLevel { get; set; }
+
+    /// <inheritdoc cref="ReplicatedState{TState, TResult}.LibraryLevel"/>
+    internal int LibraryLevel { get; set; }
 
     /// <inheritdoc cref="ReplicatedState{TState, TResult}.AwaitsRestore"/>
     internal bool AwaitsRestore { get; set; }
@@ -68,7 +73,8 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     internal KeyTable<TResult> Keys { get; }
 
     /// <summary>That of the entry that is being applied.</summary>
-    internal ApplyContext Context => new(FeatureLevel, ElapsedTime, LastApplied) { Term = Term, WallClock = WallClock };
+    internal ApplyContext Context =>
+        new(FeatureLevel, ElapsedTime, LastApplied) { Term = Term, WallClock = WallClock, LibraryLevel = LibraryLevel };
 
     /// <summary>Adds the time before a command, and removes idempotency keys that have expired.</summary>
     internal void AdvanceClock(TimeSpan duration)

@@ -75,7 +75,7 @@ public sealed class ClusterJournal
         var header = new Journals.ClusterHeader
         {
             Format = JournalRecordFormat.Version,
-            LibraryVersion = JournalStateEncoding.LibraryVersion,
+            LibraryVersion = ProgramVersion.OfLibrary,
             Title = title,
             Failure = text,
             IsVariant = isVariant,

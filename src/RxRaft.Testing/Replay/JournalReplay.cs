@@ -17,6 +17,7 @@ public static class JournalReplay
     /// </returns>
     /// <exception cref="FileNotFoundException">The file does not exist, or the directory has no journal.</exception>
     /// <exception cref="StorageCorruptionException">A file is damaged. Thrown by the enumeration.</exception>
+    /// <exception cref="StorageUnusableException">A file needs another version of RxRaft. Thrown by the enumeration.</exception>
     public static IEnumerable<ReplayEvent> Run(string path, Func<NodeState, Input, Transition>? step = null) =>
         Run(ReadRecords(FindFiles(path)), step ?? Raft.Step);
 
@@ -66,7 +67,7 @@ public static class JournalReplay
     {
         var replay = new ReplayState(step);
         foreach (var (file, record) in records)
-            if (replay.Process(file, record) is { } replayEvent) yield return replayEvent;
+            if (replay.Process(file, record) is { } replayEvent) yield return replay.Explain(replayEvent);
     }
 
     /// <summary>The current state of a replay.</summary>
@@ -75,6 +76,17 @@ public static class JournalReplay
         private NodeState? state;                               // null before the first checkpoint, and after a difference
         private ulong stepNumber;
         private bool hasEnded;                                  // the node has stopped
+        private string? recordingRelease;
+
+        /// <summary>Adds the likely cause to a difference, if another release has recorded the steps.</summary>
+        public ReplayEvent Explain(ReplayEvent replayEvent)
+        {
+            if (replayEvent is not ReplayEvent.Diverged diverged || recordingRelease is null || recordingRelease == LibraryRelease.Own)
+                return replayEvent;
+
+            var cause = $"RxRaft {recordingRelease} has recorded it, and {LibraryRelease.Own} may take other steps";
+            return diverged with { Description = $"{diverged.Description}. {cause}: replay it with {recordingRelease}" };
+        }
 
         /// <summary>Processes a record. Returns null if there is nothing to report.</summary>
         public ReplayEvent? Process(string file, DecodedJournalRecord record) => record switch
@@ -95,6 +107,7 @@ public static class JournalReplay
             var missingSteps   = previousState is not null && lastBeforeDrop > stepNumber ? lastBeforeDrop - stepNumber : 0;
             var hasNoGap       = message.DroppedSteps == 0 && message.Step == stepNumber;
             (state, stepNumber, hasEnded) = (checkpoint.State, message.Step, false);
+            recordingRelease = LibraryLevels.ParseRelease(message.LibraryVersion);
             if (previousState is null || !hasNoGap)
                 return new ReplayEvent.StateLoaded(
                     stepNumber, file, checkpoint.Offset, checkpoint.State, message.IsRunStart, message.DroppedSteps, message.LibraryVersion,

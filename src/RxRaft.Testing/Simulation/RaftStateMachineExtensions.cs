@@ -13,6 +13,13 @@ public static class RaftStateMachineExtensions
     public static ApplyContext CreateContext(this RaftStateMachine stateMachine)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
-        return new() { FeatureLevel = stateMachine.MaxFeatureLevel, WallClock = VirtualTime.FirstDay, Term = new(1), Index = new(1) };
+        return new()
+        {
+            FeatureLevel = stateMachine.MaxFeatureLevel,
+            LibraryLevel = ClusterMetadata.MaxLibraryLevel,
+            WallClock = VirtualTime.FirstDay,
+            Term = new(1),
+            Index = new(1),
+        };
     }
 }

@@ -9,7 +9,10 @@ using Google.Protobuf;
 namespace RxRaft.Recording;
 
 /// <summary>Converts the states of a node and its rare inputs to JSON and back. A log is written without its entries.</summary>
-/// <remarks>All properties that store a value are written, so a new field of the state cannot be missing from the journal.</remarks>
+/// <remarks>
+/// All properties that store a value are written, so a new field of the state cannot be missing from the journal. A property that was added
+/// after a release has a <see cref="JsonIgnoreCondition"/> for its default. So the states and digests of earlier journals stay the same.
+/// </remarks>
 internal static class JournalJson
 {
     private static readonly JsonSerializerOptions Options = CreateOptions(
@@ -52,7 +55,7 @@ internal static class JournalJson
         if (contract.Kind != JsonTypeInfoKind.Object) return;
 
         foreach (var computed in contract.Properties.Where(property => property.Set is null).ToList()) contract.Properties.Remove(computed);
-        foreach (var property in contract.Properties) property.IsRequired = true;
+        foreach (var property in contract.Properties) property.IsRequired = property.ShouldSerialize is null;
     }
 
     /// <summary>Adds the cases of a closed union, such as <see cref="Role"/>, under their names.</summary>

@@ -13,11 +13,13 @@ internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes)
 {
     private readonly StepReader stepReader = new();
     private long offset;
+    private string? writerRelease;
     private bool hasCheckpoint;
     private bool hasEnded;
 
     /// <summary>Reads all records, lazily.</summary>
-    /// <exception cref="StorageCorruptionException">The file is damaged, not a journal, or has an unknown format.</exception>
+    /// <exception cref="StorageCorruptionException">The file is damaged, or not a journal.</exception>
+    /// <exception cref="StorageUnusableException">Only another version of RxRaft can read the file.</exception>
     public IEnumerable<DecodedJournalRecord> Read()
     {
         if (bytes.Length < JournalRecordFormat.Magic.Length && JournalRecordFormat.Magic.StartsWith(bytes.Span))
@@ -113,27 +115,44 @@ internal sealed class JournalReader(string path, ReadOnlyMemory<byte> bytes)
         {
             return (JournalRecordType)type switch
             {
-                JournalRecordType.Checkpoint => DecodeCheckpoint(Journals.Checkpoint.Parser.ParseFrom(message), attachment),
+                JournalRecordType.Checkpoint => DecodeCheckpoint(message, attachment),
                 JournalRecordType.Step => DecodeStep(Journals.Step.Parser.ParseFrom(message), attachment),
                 JournalRecordType.Digest => DecodeDigest(Journals.Digest.Parser.ParseFrom(message), isEnd: false),
                 JournalRecordType.End => DecodeDigest(Journals.Digest.Parser.ParseFrom(message), isEnd: true),
-                _ => throw CreateException($"a record of type {type}; the highest known type is {(int)JournalRecordType.End}"),
+                _ => throw new InvalidDataException($"a record of type {type}; the highest known type is {(int)JournalRecordType.End}"),
             };
         }
         catch (Exception exception) when (exception is InvalidFrameException or InvalidProtocolBufferException
             or InvalidDataException or InvariantViolationException)
         {
-            throw CreateException(exception.Message);
+            // The checksums are right, so a newer program may have written what this one does not know.
+            if (!LibraryRelease.IsNewer(writerRelease)) throw CreateException(exception.Message);
+
+            var problem = $"needs RxRaft {writerRelease}, which wrote it: {LibraryRelease.Own} cannot read its record at byte {offset}";
+            throw StorageUnusableException.Create(path, problem, exception);
         }
     }
 
-    private DecodedJournalRecord.Checkpoint DecodeCheckpoint(Journals.Checkpoint checkpoint, ReadOnlyMemory<byte> attachment)
+    /// <summary>Says which version of RxRaft a file needs; null if this program reads its format.</summary>
+    /// <param name="firstRecord">A checkpoint and the header of a cluster journal have the same first two fields in all formats.</param>
+    public static string? FindFormatProblem(ReadOnlySpan<byte> firstRecord)
     {
-        if (checkpoint.Format != JournalRecordFormat.Version)
-            throw CreateException(
-                $"it has format {checkpoint.Format}, written by RxRaft {checkpoint.LibraryVersion}; "
-                + $"this program reads format {JournalRecordFormat.Version}");
+        var first = Journals.FormatInfo.Parser.WithDiscardUnknownFields(true).ParseFrom(firstRecord);
+        return first.Format switch
+        {
+            JournalRecordFormat.Version => null,
+            < JournalRecordFormat.Version => $"has format {first.Format}, which is older than RxRaft 0.1.0: use the program that wrote it",
+            _ => LibraryRelease.DescribeNewerData(
+                LibraryLevels.ParseRelease(first.LibraryVersion), $"format {first.Format}", $"format {JournalRecordFormat.Version}"),
+        };
+    }
 
+    private DecodedJournalRecord.Checkpoint DecodeCheckpoint(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> attachment)
+    {
+        if (FindFormatProblem(message) is { } problem) throw StorageUnusableException.Create(path, problem);
+
+        var checkpoint = Journals.Checkpoint.Parser.ParseFrom(message);
+        writerRelease = LibraryLevels.ParseRelease(checkpoint.LibraryVersion);
         var state   = JournalJson.Read<NodeState>(checkpoint.State.Span);
         var entries = new ByteReader(attachment).ReadEntries(after: state.Log.Base.Index);
         return new(offset, checkpoint, state with { Log = JournalJson.WithEntries(state.Log, entries) });

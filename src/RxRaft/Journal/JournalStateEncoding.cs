@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Reflection;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Journals = RxRaft.Proto.Journals;
@@ -9,11 +8,6 @@ namespace RxRaft.Recording;
 /// <summary>Encodes the state of a node for a journal: completely, as a digest, or as a short checksum.</summary>
 internal static class JournalStateEncoding
 {
-    /// <summary>The version of RxRaft.</summary>
-    public static readonly string LibraryVersion =
-        typeof(Journal).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?
-            .InformationalVersion ?? "";
-
     /// <summary>Writes a record with the whole state.</summary>
     /// <param name="checkpoint">The message. This method sets the fields that depend on the state or are constant.</param>
     /// <param name="state">The state.</param>
@@ -21,7 +15,7 @@ internal static class JournalStateEncoding
     public static void WriteCheckpoint(Journals.Checkpoint checkpoint, NodeState state, ByteWriter buffer)
     {
         checkpoint.Format         = JournalRecordFormat.Version;
-        checkpoint.LibraryVersion = LibraryVersion;
+        checkpoint.LibraryVersion = ProgramVersion.OfLibrary;
         checkpoint.NodeId         = state.Self.Value;
         checkpoint.State          = UnsafeByteOperations.UnsafeWrap(JournalJson.Write(state));
         var start = JournalRecordFormat.BeginRecord(JournalRecordType.Checkpoint, checkpoint, buffer);

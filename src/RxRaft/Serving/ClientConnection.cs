@@ -272,9 +272,19 @@ internal sealed class ClientConnection : IDisposable
         var reply = queued.Create();
         reply?.Id = queued.Id;
         if (reply?.Rejected is { } rejected && IsLackOfRoom((RejectionCause)rejected.Cause)) access.OnLimitReached(rejected.Reason);
+        if (reply?.Rejected is { Cause: (int)RejectionCause.InvalidRequest } invalid) invalid.Reason += DescribeNewerClient();
         if (queued.Share.Amount > 0) unanswered.Return(queued.Share);
         if (queued.Cost > 0) ReturnCredits(queued.Cost);
         return reply;
+    }
+
+    /// <summary>Names both versions if the client's RxRaft is newer, because that may be why a request cannot be read.</summary>
+    private string DescribeNewerClient()
+    {
+        var release = LibraryLevels.ParseRelease(client.LibraryVersion);
+        return LibraryRelease.IsNewer(release)
+            ? $". The client has RxRaft {release}, but {options.NodeId} has {LibraryRelease.Own}: upgrade the nodes first"
+            : "";
     }
 
     private void ReturnCredits(int count)

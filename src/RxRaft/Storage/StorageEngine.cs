@@ -13,11 +13,13 @@ internal sealed class StorageEngine : IDisposable
     private readonly IDisposable directoryLock;
     private readonly Action<Action> runInBackground;
     private readonly Func<PersistentState> readState;
+    private readonly Action<int> raiseFormat;
     private readonly SegmentAllocator segmentAllocator;
     private readonly ObsoleteFiles obsoleteFiles;
     private readonly LogWriter logWriter;
     private readonly SnapshotStore snapshotStore;
     private volatile StorageFailureException? failure;
+    private int libraryLevel;                               // the highest that the format of the directory allows
     private int completedCount;                             // completed items of the current batch
 
     private StorageEngine(
@@ -35,6 +37,8 @@ internal sealed class StorageEngine : IDisposable
         obsoleteFiles = new ObsoleteFiles(files, problem => OnProblem(problem));
         var initializer = new StorageInitializer(files, cluster, self, segmentAllocator, obsoleteFiles.Delete);
         var (contents, activeSegment) = initializer.OpenOrCreate(options.AllowOldCopy);
+        libraryLevel = contents.LibraryLevel;
+        raiseFormat = level => StorageVersion.Raise(files, StorageFileNames.Identity, cluster, self, level);
         (RecoveryReport, RecoveredState) = (contents.RecoveryReport, contents.State);
         logWriter = new LogWriter(contents, activeSegment, segmentAllocator, options.MaxBatchBytes);
         snapshotStore = new SnapshotStore(files, obsoleteFiles, contents.Summary.SnapshotFile, contents.Damage, this.runInBackground);
@@ -164,6 +168,12 @@ internal sealed class StorageEngine : IDisposable
 
     private Option<SnapshotFile> AddChange(Effect.Persist change)
     {
+        if (StorageVersion.GetLibraryLevel(change) is var level && level > libraryLevel)
+        {
+            raiseFormat(level);
+            libraryLevel = level;
+        }
+
         var file = change.Snapshot.IsNone ? None : change.Snapshot.Map(snapshotStore.FindFile);
         logWriter.Add(change, file);
         return file;

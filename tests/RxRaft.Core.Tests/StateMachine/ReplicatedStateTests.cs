@@ -21,9 +21,11 @@ public class ReplicatedStateTests
     {
         foreach (var payload in new Payload[] { Payload.Noop.Instance, new Payload.Configure(ClusterOf(3)) })
         {
-            var (after, outcome) = TextStateMachine.Instance.Apply(Empty, Entry(1, payload));
+            var before = Empty with { LibraryLevel = ClusterMetadata.MaxLibraryLevel };
 
-            Assert.Equal(Empty with { LastApplied = Index(1) }, after);
+            var (after, outcome) = TextStateMachine.Instance.Apply(before, Entry(1, payload));
+
+            Assert.Equal(before with { LastApplied = Index(1) }, after);
             Assert.True(outcome.IsNone);
         }
     }

@@ -45,6 +45,20 @@ public sealed class ClientVersionTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("9.1.0+abc", true)]
+    [InlineData("0.1.0", false)]
+    public async Task Request_that_the_node_cannot_read_names_both_releases_if_the_client_is_newer(string release, bool isNewer)
+    {
+        cluster.Start(S1, new OldShop());
+        await using var client = await RawClient.Connect(cluster, version: ClientVersion.Unknown with { LibraryVersion = release });
+
+        var reason = (await client.Send(new())).Rejected.Reason;
+
+        var versions = $"The client has RxRaft 9.1.0, but S1 has {LibraryRelease.Own}: upgrade the nodes first";
+        Assert.Equal(isNewer, reason.EndsWith(versions, StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData(2, 1)]
     [InlineData(1, 2)]
     public async Task Client_that_is_too_old_is_rejected_before_anything_is_applied(int minLevel, int minClientLevel)

@@ -22,15 +22,15 @@ internal sealed class RawClient : IAsyncDisposable
         loop.Schedule(() => connection.Start(MaxWait, () => LinkUrgency.Urgent, _ => { }));
     }
 
-    public static async Task<RawClient> Connect(ServingCluster cluster, ulong node = 1)
+    public static async Task<RawClient> Connect(ServingCluster cluster, ulong node = 1, ClientVersion? version = null)
     {
         await cluster.WaitForLeader();
-        return new(await ShakeHands(cluster.Addresses[new(node)], tls: null));
+        return new(await ShakeHands(cluster.Addresses[new(node)], tls: null, version));
     }
 
-    public static Task<WelcomedConnection> ShakeHands(EndPoint address, ITls? tls)
+    public static Task<WelcomedConnection> ShakeHands(EndPoint address, ITls? tls, ClientVersion? version = null)
     {
-        var hello = NodeLink.CreateHello(ServingCluster.Name, ClientVersion.Unknown);
+        var hello = NodeLink.CreateHello(ServingCluster.Name, version ?? ClientVersion.Unknown);
         return SocketNetwork.Default.ConnectOnceAsync<WelcomedConnection>(
             address, MaxWait, dialed => OutboundHandshake.Begin(dialed, hello, tls), default);
     }

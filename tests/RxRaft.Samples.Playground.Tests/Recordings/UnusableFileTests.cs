@@ -31,7 +31,7 @@ public sealed class UnusableFileTests
         var bodies = Journal.GetBodies();
         bodies[0][6] = 4;
 
-        Assert.Matches(@"^f has format 4, written by RxRaft \d", await GetErrorAsync(Journal.WithBodies(bodies).Content.ToArray()));
+        Assert.Matches(@"^f needs RxRaft \d.*: it has format 4", await GetErrorAsync(Journal.WithBodies(bodies).Content.ToArray()));
     }
 
     [Fact]

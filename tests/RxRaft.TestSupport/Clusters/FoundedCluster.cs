@@ -51,7 +51,8 @@ public static class FoundedCluster
         if (members.IsEmpty) return members;
 
         var disks = NodeMap.From(toSeq(members.Members).Filter(members.IsVoter).Map(voter => (voter, new DiskId(voter.Value))));
-        return members with { Metadata = new(ClusterMetadata.MaxLibraryLevel, Identity, GetTimeouts(settings), disks, Removed: []) };
+        var level = members.Metadata.IsEmpty ? ClusterMetadata.MaxLibraryLevel : members.Metadata.LibraryLevel;
+        return members with { Metadata = new(level, Identity, GetTimeouts(settings), disks, Removed: []) };
     }
 
     private static Timeouts GetTimeouts(ProtocolOptions settings) =>

@@ -45,7 +45,8 @@ public sealed class TextReplica : ITestReplica
 
     public void RestoreSnapshot(Snapshot snapshot)
     {
-        State = ReplicatedStateFormat.Read(TextStateMachine.Instance, GetBytes(snapshot));
+        var read = ReplicatedStateFormat.Read(TextStateMachine.Instance, GetBytes(snapshot));
+        State = read.ToBuilder(snapshot, StateMachineLevel.Main).ReplicatedState;
         Requirements.Require(snapshot.LastIncluded.Index == State.LastApplied);
     }
 

@@ -30,6 +30,7 @@ internal sealed class FigureEight : IDisposable
             Network = NetworkFaults.None with { MinLatency = Latency, MaxLatency = Latency },
             Protocol = ProtocolOptions.Paper with
             {
+                HoldUpgrades = true,        // at the first library level, the first entry is a no-op like the others
                 Limits = new() { MaxAppendBytes = 1, MaxInflightAppends = 1, MaxBacklogBytes = GetSize(entries: 2) - 1 },
             },
         }, new TestScheduler());

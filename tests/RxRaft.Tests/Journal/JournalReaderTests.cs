@@ -93,7 +93,31 @@ public sealed class JournalReaderTests
         var checkpoint = RecordBodies()[0];
         checkpoint[JournalRecordFormat.MessageOffset + 1]++;        // the format is the first field, after a tag of one byte
 
-        Assert.Matches(@"^it has format 4, written by RxRaft \d.*; this program reads format 3", GetProblem(Seal(checkpoint)));
+        var failure = Assert.Throws<StorageUnusableException>(() => Replay([.. JournalRecordFormat.Magic, .. Seal(checkpoint)]));
+
+        Assert.Matches(@"^f needs RxRaft \d.*: it has format 4, but this program has RxRaft \d.* reads up to format 3", failure.Message);
+    }
+
+    [Fact]
+    public void Unknown_record_of_a_newer_release_is_not_called_damaged()
+    {
+        var unknown = Encode(new());
+        unknown[0] = 99;
+
+        var failure = Assert.Throws<StorageUnusableException>(
+            () => Replay([.. JournalRecordFormat.Magic, .. Seal(WithNewerRelease(RecordBodies()[0])), .. Seal(unknown)]));
+
+        Assert.StartsWith($"f needs RxRaft 9{LibraryRelease.Own[1..]}, which wrote it: {LibraryRelease.Own} cannot", failure.Message);
+    }
+
+    [Fact]
+    public void Difference_in_a_journal_of_another_release_names_that_release()
+    {
+        var tick = Encode(new() { Kind = Format.Step.Types.Kind.Tick, StateChecksum = 1 });
+
+        var events = Replay([.. JournalRecordFormat.Magic, .. Seal(WithNewerRelease(RecordBodies()[0])), .. Seal(tick)]);
+
+        Assert.EndsWith($"replay it with 9{LibraryRelease.Own[1..]}", Assert.IsType<ReplayEvent.Diverged>(events[^1]).Description);
     }
 
     [Theory]
@@ -127,7 +151,17 @@ public sealed class JournalReaderTests
             {
                 Assert.InRange(exception.Offset, 0, bytes.Length);
             }
+            catch (StorageUnusableException)
+            {
+                Assert.Equal(0, changed);       // only the first record names a format and a release
+            }
         }
+    }
+
+    private static byte[] WithNewerRelease(byte[] checkpoint)
+    {
+        checkpoint[checkpoint.AsSpan().IndexOf(System.Text.Encoding.ASCII.GetBytes(LibraryRelease.Own))] = (byte)'9';
+        return checkpoint;
     }
 
     private static List<ReplayEvent> Replay(byte[] bytes) =>

@@ -116,7 +116,8 @@ internal static class Bootstrap
         var timeouts = nodes.Fold(default(Timeouts), (longest, _, node) =>
             node.ConfiguredTimeouts.MinElectionTimeout > longest.MinElectionTimeout ? node.ConfiguredTimeouts : longest);
         var disks = nodes.Filter((id, _) => members.IsVoter(id)).Select(node => node.Disk);
-        var level = nodes.Fold(int.MaxValue, (lowest, _, node) => Math.Min(lowest, node.LibraryLevel));
+        var level = nodes.Fold(int.MaxValue, (lowest, _, node) =>
+            Math.Min(lowest, node.HoldUpgrades ? LibraryLevels.First : node.LibraryLevel));
         var metadata = new ClusterMetadata(level, ClusterIdentity.FromRandom(random), timeouts, disks, Removed: []);
         var addresses = nodes.Filter(node => node.Address is not null).Select(node => node.Address!);
         return members with { Metadata = MemberAddresses.Record(metadata, addresses) };

@@ -56,6 +56,7 @@ internal static class Identification
         if (!IsOfSameCluster(state, message)) return Reject(state, from, sender, SenderRejectionCause.OtherCluster);
         if (sender.LibraryLevel < state.Identity.Info.LibraryLevel && sender.LibraryLevel < state.CommittedMetadata.LibraryLevel)
             return Reject(state, from, sender, SenderRejectionCause.OldVersion);
+        if (IsAboveOwnLevel(state, message)) return RaiseAlarm(state, DescribeOldVersion(state, from, sender));
 
         var known = state.Identity.Stored.Peers.Find(from).Case as NodeInfo;
         if (known is not null && sender.IsSupersededBy(known)) return Reject(state, from, known, SenderRejectionCause.EarlierStart);
@@ -111,6 +112,25 @@ internal static class Identification
         || state.IsBlank
         || message is Discover { IsBlank: true } or DiscoverReply { IsBlank: true };
 
+    /// <summary>Whether a message has a configuration whose library level this node lacks.</summary>
+    /// <remarks>
+    /// A member can be rolled back just when the level rises. With that configuration, it would apply the later entries by old rules,
+    /// and could not start again.
+    /// </remarks>
+    private static bool IsAboveOwnLevel(NodeState state, RaftMessage message)
+    {
+        var own = state.Identity.Info.LibraryLevel;
+        if (message.Sender.LibraryLevel <= own) return false;
+        if (message is AppendEntries append) return LibraryLevels.GetHighest(append.Entries) > own;
+        if (message is InstallSnapshot install) return install.Snapshot.Configuration.Metadata.LibraryLevel > own;
+
+        return message is DiscoverReply reply && reply.FirstConfiguration.Metadata.LibraryLevel > own;
+    }
+
+    private static string DescribeOldVersion(NodeState state, NodeId from, NodeInfo sender) =>
+        $"{state.Self} is too old for the cluster of {from}: {from} has {LibraryLevels.Describe(sender)}, but {state.Self} has "
+        + $"{LibraryLevels.Describe(state.Identity.Info)}. Upgrade RxRaft at {state.Self}, and keep its data directory";
+
     private static bool CountsInQuorum(RaftMessage message) =>
         message is PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply;
 
@@ -165,18 +185,23 @@ internal static class Identification
                 : state.ToTransition();
 
         var senderMayBeBehind = cause is SenderRejectionCause.OtherDisk && !state.LeaderId.Is(from) && state.LeaderId.IsSome;
-        return rejection.Subject.StartId != identity.Info.StartId || senderMayBeBehind
-            ? state.ToTransition()
+        if (rejection.Subject.StartId != identity.Info.StartId || senderMayBeBehind) return state.ToTransition();
+
+        return cause is SenderRejectionCause.OldVersion
+            ? RaiseAlarm(state, DescribeOldVersion(state, from, rejection.Sender))
             : RaiseAlarm(state, from, cause);
     }
 
+    private static Transition RaiseAlarm(NodeState state, NodeId from, SenderRejectionCause cause) =>
+        RaiseAlarm(state, $"{from} rejects {state.Self}: {ReasonText.Format(cause)}");
+
     /// <remarks>An active alarm keeps its text, so that rejections by several nodes do not fill the log.</remarks>
-    private static Transition RaiseAlarm(NodeState state, NodeId from, SenderRejectionCause cause)
+    private static Transition RaiseAlarm(NodeState state, string message)
     {
         var extended = state with { Identity = state.Identity with { AlarmEnd = state.Now + state.Options.MaxElectionTimeout * 4 } };
         return state.HasAlarm(AlarmKind.IdentityRejected)
             ? extended.ToTransition()
-            : extended.RaiseAlarm(AlarmKind.IdentityRejected, $"{from} rejects {state.Self}: {ReasonText.Format(cause)}");
+            : extended.RaiseAlarm(AlarmKind.IdentityRejected, message);
     }
 
     private static Transition EndAlarm(NodeState state) =>

@@ -6,14 +6,14 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class FeatureLevels
 {
-    /// <summary>Returns the first entry of a term: a no-op, unless a new cluster must record its state machines and contracts.</summary>
+    /// <summary>Returns the first entry of a term: a no-op, unless a new cluster must record its levels and contracts.</summary>
     /// <remarks>The level must come before the first command, which would otherwise be applied with the rules of level 1.</remarks>
     public static Payload CreateFirstPayload(NodeState state)
     {
         if (state.LastLog != LogPosition.Zero) return Payload.Noop.Instance;
 
         var first = Raise(state, state.Configuration.Metadata with { FeatureLevel = 0 }, HasHold(state), isSelected: _ => true);
-        return first is { FeatureLevel: 1, StateMachines.Count: 0, Contracts.Count: 0 }
+        return first is { LibraryLevel: LibraryLevels.First, FeatureLevel: 1, StateMachines.Count: 0, Contracts.Count: 0 }
             ? Payload.Noop.Instance
             : new Payload.Configure(state.Configuration with { Metadata = first });
     }
@@ -72,7 +72,8 @@ internal static class FeatureLevels
         var least = GetLowest(state, CountLevels, ofUnknown: int.MaxValue);
         return FindMembers(state, node => CountLevels(node) == least);
 
-        static int CountLevels(NodeInfo node) => node.StateMachines.Fold(0, (count, machine) => count + machine.MaxFeatureLevel);
+        static int CountLevels(NodeInfo node) =>
+            node.StateMachines.Fold(node.LibraryLevel, (count, machine) => count + machine.MaxFeatureLevel);
     }
 
     /// <summary>Returns the members whose contract for a level differs from that of this node.</summary>

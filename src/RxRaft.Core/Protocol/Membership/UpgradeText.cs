@@ -55,7 +55,8 @@ internal static class UpgradeText
                 + (holding.IsEmpty ? "the levels rise by themselves" : "the upgrade stays held");
         if (DescribeOldPrograms(state).Case is string problem) return $"Upgrade in progress: {problem}";
 
-        var couldRise = FeatureLevels.GetSupported(state).UpgradeCount > state.Configuration.Metadata.UpgradeCount;
+        var (current, supported) = (state.Configuration.Metadata, FeatureLevels.GetSupported(state));
+        var couldRise = supported.UpgradeCount > current.UpgradeCount || supported.LibraryLevel > current.LibraryLevel;
         if (couldRise && RestoredCluster.FindAwaitedPeers(state) is { IsEmpty: false } awaited)
             return $"Upgrade held since the restore, for {TextFormat.Nodes(awaited)}: start such a node, take it out of Peers, "
                 + "or run 'rxraft finish-upgrade'";
@@ -63,13 +64,10 @@ internal static class UpgradeText
         if (couldRise && !state.StateCheck.Different.IsEmpty)
             return "Upgrade held, because the states of the nodes differ: roll back, or run 'rxraft finish-upgrade'";
 
-        var target = holding.IsEmpty ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
-        if (target == state.Configuration.Metadata) return None;
+        var target = holding.IsEmpty ? FeatureLevels.GetAllowed(state) : supported;
+        if (target == current) return None;
 
-        var changes = FeatureLevels.GetChanges(state, target);
-        var levels = !changes.IsEmpty ? DescribeLevels(changes)
-            : target.LibraryLevel == state.Configuration.Metadata.LibraryLevel ? "the accepted contract"
-            : TextFormat.Invariant($"library level {target.LibraryLevel}");
+        var levels = DescribeChanges(state, target);
         return holding.IsEmpty
             ? $"Upgrade in progress: {levels} will be active {Condition}"
             : $"Upgrade held by HoldUpgrades at {TextFormat.Nodes(holding)}: {levels}. "
@@ -77,10 +75,13 @@ internal static class UpgradeText
     }
 
     /// <summary>Names the members that lack a state machine or a level of another member, or whose contract for it differs.</summary>
-    public static Option<string> DescribeOldPrograms(NodeState state) => FeatureLevels.GetKnownMembers(state)
-        .Bind(node => toSeq(node.StateMachines))
-        .Choose(name => DescribeOldPrograms(state, name))
-        .HeadOrNone();
+    public static Option<string> DescribeOldPrograms(NodeState state)
+    {
+        var members = FeatureLevels.GetKnownMembers(state);
+        var ofMachines = members.Bind(node => toSeq(node.StateMachines)).Choose(name => DescribeOldPrograms(state, name));
+        var ofLibrary = members.Choose(node => DescribeOldLibraries(state, node));
+        return ofMachines.HeadOrNone() | ofLibrary.HeadOrNone();
+    }
 
     /// <summary>Says why the levels have not risen although all members support them.</summary>
     public static string DescribeUnfinished(NodeState state)
@@ -103,6 +104,21 @@ internal static class UpgradeText
         var problem = tooOld.IsEmpty ? DescribeContractMismatch(state, others) : $"is missing at {TextFormat.Nodes(tooOld)}";
         return TextFormat.Invariant($"{StateMachineLevel.Describe(machine.Name)} at level {machine.MaxFeatureLevel} {problem}")
             + ": deploy the same release to all members, or roll back if an upgraded member has an alarm";
+    }
+
+    private static Option<string> DescribeOldLibraries(NodeState state, NodeInfo newer) =>
+        FeatureLevels.FindMembers(state, node => node.LibraryLevel < newer.LibraryLevel) is { IsEmpty: false } tooOld
+            ? $"{LibraryLevels.Describe(newer)} is missing at {TextFormat.Nodes(tooOld)}: deploy the same release to all members"
+            : None;
+
+    private static string DescribeChanges(NodeState state, ClusterMetadata target)
+    {
+        var changes = FeatureLevels.GetChanges(state, target);
+        var raisesLibrary = target.LibraryLevel > state.Configuration.Metadata.LibraryLevel;
+        if (!raisesLibrary) return changes.IsEmpty ? "the accepted contract" : DescribeLevels(changes);
+
+        var library = LibraryLevels.Describe(target.LibraryLevel);
+        return changes.IsEmpty ? library : $"{DescribeLevels(changes)} and {library}";
     }
 
     private static string DescribeContractMismatch(NodeState state, NodeIds others) =>

@@ -39,17 +39,19 @@ internal sealed class BackedUpStateMachine
     public bool Concerns(LogEntry entry) => entry.Payload.MachineNumber.IfNone(number) == number;
 
     /// <summary>Returns the state before the first of the <see cref="Entries"/>. Throws if this version cannot read it.</summary>
-    public ReplicatedStateBuilder<TState, RaftResult> Restore<TState>(IStateMachine<TState> version)
+    public ReplicatedStateBuilder<TState, RaftResult> Restore<TState>(IStateMachine<TState> version) =>
+        ReadSnapshot(version).ToBuilder(log.Snapshot, machineName);
+
+    private ReplicatedState<TState, RaftResult> ReadSnapshot<TState>(IStateMachine<TState> version)
     {
-        if (snapshot.IsEmpty)
-            return new(ReplicatedState.CreateInactive(version, log.Snapshot, clocks: default)) { MachineName = machineName };
+        if (snapshot.IsEmpty) return ReplicatedState.CreateInactive(version, log.Snapshot, clocks: default);
 
         var (section, isOwn) = FindSection();
-        if (isOwn) return new(ReplicatedStateFormat.Read(version, section, out _)) { MachineName = machineName };
+        if (isOwn) return ReplicatedStateFormat.Read(version, section, out _);
 
         var bytes = new SequenceReader<byte>(section);
         var clocks = ReplicatedStateFormat.ReadHeader(ref bytes);
-        return new(ReplicatedState.CreateInactive(version, log.Snapshot, clocks)) { MachineName = machineName };
+        return ReplicatedState.CreateInactive(version, log.Snapshot, clocks);
     }
 
     /// <summary>Returns the section of this state machine. If it became active later, any other one: all have the same clocks.</summary>

@@ -64,12 +64,13 @@ internal sealed class HistoryPlanner<TState>
         Workload<TState> workload, MachineAtLevel<TState> machine, string start, ApplyContext? previous, int count)
     {
         var seeds = new SeededRandom((ulong)machine.Level);
+        var context = (previous ?? FirstContext) with { LibraryLevel = ClusterMetadata.MaxLibraryLevel };
         return Enumerable.Range(0, Plans).Select(_ => MakePlan()).MaxBy(plan => plan.caseCounts.Count)!.commands;
 
         HistoryPlanner<TState> MakePlan()
         {
             var state = machine.States.Read(start);
-            var plan = new HistoryPlanner<TState>(workload, machine, state, previous ?? FirstContext, seeds.NextUInt64());
+            var plan = new HistoryPlanner<TState>(workload, machine, state, context, seeds.NextUInt64());
             plan.Run(count);
             return plan;
         }

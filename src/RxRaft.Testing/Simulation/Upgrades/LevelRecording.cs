@@ -15,21 +15,38 @@ internal sealed record LevelRecording(string Contract, RecordedHistory NewCluste
 
     public IEnumerable<RecordedHistory> Histories => UpgradedCluster is null ? [NewCluster] : [NewCluster, UpgradedCluster];
 
+    /// <summary>The library level at which the commands were applied.</summary>
+    private int LibraryLevel => NewCluster.LastContext.LibraryLevel;
+
     /// <summary>Reads the text of a file. If it is not a recording, the exception can have any type.</summary>
-    public static LevelRecording Parse(string text)
+    /// <param name="path">The path of the file, for messages.</param>
+    /// <exception cref="PropertyViolationException">The file needs a newer version of RxRaft.</exception>
+    public static LevelRecording Parse(string text, string path)
     {
         var file = JsonText.Parse(text);
+        var level = file.TryGetProperty("libraryLevel", out var stated) ? stated.GetInt32() : LibraryLevels.First;
+        if (level > ClusterMetadata.MaxLibraryLevel) throw CreateTooNew(file, path, level);
+
         return new(
             file.GetJson("contract"),
-            RecordedHistory.Parse(file.GetProperty("newCluster")),
-            file.TryGetProperty("upgradedCluster", out var upgraded) ? RecordedHistory.Parse(upgraded) : null);
+            RecordedHistory.Parse(file.GetProperty("newCluster"), level),
+            file.TryGetProperty("upgradedCluster", out var upgraded) ? RecordedHistory.Parse(upgraded, level) : null);
     }
 
     public string Format() => JsonText.CreateBlock(
         ("about", JsonText.Quote(About)),
+        ("libraryLevel", TextFormat.Invariant($"{LibraryLevel}")),
+        ("levelRelease", JsonText.Quote(LibraryLevels.FindRelease(LibraryLevel)!)),
         ("contract", JsonText.Indent(Contract)),
         ("newCluster", NewCluster.Format()),
         ("upgradedCluster", UpgradedCluster?.Format())) + "\n";
+
+    private static PropertyViolationException CreateTooNew(JsonElement file, string path, int level)
+    {
+        var release = file.TryGetProperty("levelRelease", out var name) ? LibraryLevels.ParseRelease($"{name}") : null;
+        var problem = LibraryRelease.DescribeNewerData(release, $"library level {level}", $"level {ClusterMetadata.MaxLibraryLevel}");
+        return Violations.Create($"{path} {problem}");
+    }
 }
 
 /// <summary>The commands of one cluster, between its first and its last state.</summary>
@@ -41,10 +58,10 @@ internal sealed record RecordedHistory(string? BeforeUpgrade, string Start, IRea
 {
     public ApplyContext LastContext => Commands[^1].Context;
 
-    public static RecordedHistory Parse(JsonElement history) => new(
+    public static RecordedHistory Parse(JsonElement history, int libraryLevel) => new(
         history.FindJson("beforeUpgrade"),
         history.GetJson("start"),
-        [.. history.GetProperty("commands").EnumerateArray().Select(RecordedCommand.Parse)],
+        [.. history.GetProperty("commands").EnumerateArray().Select(line => RecordedCommand.Parse(line, libraryLevel))],
         history.GetJson("end"));
 
     public string Format() => JsonText.CreateBlock(
@@ -55,14 +72,15 @@ internal sealed record RecordedHistory(string? BeforeUpgrade, string Start, IRea
 }
 
 /// <summary>One line of a recording.</summary>
-/// <param name="Context">The context of the command. Its feature level is not stored.</param>
+/// <param name="Context">The context of the command. Its levels are not stored in the line.</param>
 /// <param name="Command">The JSON of the command, with its stored name.</param>
 /// <param name="Outcome">What the command did.</param>
 internal sealed record RecordedCommand(ApplyContext Context, string Command, CommandOutcome Outcome)
 {
-    public static RecordedCommand Parse(JsonElement line) => new(
+    public static RecordedCommand Parse(JsonElement line, int libraryLevel) => new(
         new()
         {
+            LibraryLevel = libraryLevel,
             Index = new(line.GetProperty("index").GetUInt64()),
             Term = new(line.GetProperty("term").GetUInt64()),
             ElapsedTime = TimeSpan.ParseExact(line.GetProperty("elapsed").GetString()!, "c", CultureInfo.InvariantCulture),

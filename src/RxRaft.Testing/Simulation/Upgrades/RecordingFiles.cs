@@ -32,7 +32,7 @@ internal sealed class RecordingFiles(string directory, string machineName)
     {
         var text = File.ReadAllText(GetPath(level));
         return Violations.Require(
-            () => LevelRecording.Parse(text), $"{GetPath(level)} is not a recording: restore it from version control");
+            () => LevelRecording.Parse(text, GetPath(level)), $"{GetPath(level)} is not a recording: restore it from version control");
     }
 
     public void Write(int level, LevelRecording recording)

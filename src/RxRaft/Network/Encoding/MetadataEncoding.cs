@@ -15,6 +15,7 @@ internal static class MetadataEncoding
         StartCount         = info.StartCount,
         StartId            = info.StartId,
         LibraryLevel       = info.LibraryLevel,
+        LevelRelease       = GetRelease(info) ?? "",
         ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
         Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
         StateMachines      = info.StateMachines.Equals(NodeInfo.DefaultMachines) ? null : ToProto(info.StateMachines),
@@ -37,6 +38,7 @@ internal static class MetadataEncoding
             ServesLeaseReads = proto.ServesLeaseReads,
             LeaderPriority   = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
             Address          = proto.Address is "" ? null : proto.Address,
+            NewerRelease     = proto.LibraryLevel > ClusterMetadata.MaxLibraryLevel ? LibraryLevels.ParseRelease(proto.LevelRelease) : null,
         };
 
     public static Proto.ClusterMetadata ToProto(ClusterMetadata metadata)
@@ -115,6 +117,10 @@ internal static class MetadataEncoding
         RequireValidNames(names);
         return machines.Items.Select(FromProto).ToValueList();
     }
+
+    /// <remarks>Every program knows the name of the first level.</remarks>
+    private static string? GetRelease(NodeInfo info) =>
+        info.LibraryLevel == LibraryLevels.First ? null : LibraryLevels.FindRelease(info.LibraryLevel) ?? info.NewerRelease;
 
     private static Proto.StateMachineSupport ToProto(StateMachineSupport machine) => new()
     {

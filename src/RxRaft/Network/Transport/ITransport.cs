@@ -84,6 +84,14 @@ public interface ITransport
     [Experimental("RXRAFT001")]
     bool IsReachable(NodeId node) => true;
 
+    /// <summary>Says why this node and another one do not understand each other; by default null. Called from any thread.</summary>
+    /// <remarks>
+    /// Return the cause and the remedy for 5 s after each such message or handshake. If that lasts longer, the node raises
+    /// <see cref="AlarmKind.MemberUnreachable"/> with this text.
+    /// </remarks>
+    [Experimental("RXRAFT001")]
+    string? FindIncompatibility(NodeId node) => null;
+
     /// <summary>Sends a message, or buffers it until <see cref="Flush"/>. Returns at once.</summary>
     /// <param name="to">The receiver. Messages to nodes that the transport has never known are lost.</param>
     /// <param name="message">The message. Immutable.</param>

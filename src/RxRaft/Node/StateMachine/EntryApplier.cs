@@ -158,7 +158,7 @@ internal sealed class EntryApplier<TState>(
         if (state.LastApplied != snapshot.LastIncluded.Index)
             throw new InvariantViolationException($"the snapshot at {snapshot.LastIncluded} has the state at {state.LastApplied}");
 
-        replicatedState = new(state) { MachineName = machineName };
+        replicatedState = state.ToBuilder(snapshot, machineName);
         stopped = null;
         progress.ElapsedTime = replicatedState.ElapsedTime;
         keyMemory.OnRestored(replicatedState.Keys, replicatedState.ElapsedTime);

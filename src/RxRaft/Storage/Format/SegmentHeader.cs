@@ -88,8 +88,8 @@ internal sealed record SegmentHeader(
         if ((bytes.ReadUInt32(), Checksum.Compute(content.Span[..(Length - 4)])) is var (expected, found) && found != expected)
             throw new StorageCorruptionException(path, 0, Checksum.DescribeMismatch("the header", found, expected));
         if (version is not (ZeroFilledVersion or RecycledVersion))
-            throw new StorageUnusableException(
-                directory, $"{path} has format {version}; this program reads formats {ZeroFilledVersion} and {RecycledVersion}");
+            throw StorageUnusableException.Create(directory, LibraryRelease.DescribeNewerData(
+                release: null, $"segment format {version} in {path}", $"segment format {RecycledVersion}"));
         return header.Size % SectorSize == 0 && header.Size >= header.FirstFrameOffset
             ? header
             : throw new StorageCorruptionException(

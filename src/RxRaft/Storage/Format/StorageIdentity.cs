@@ -3,36 +3,32 @@ using System.Text;
 namespace RxRaft.Storage;
 
 /// <summary>The identity file: the cluster and node to which a storage belongs. It is created before anything is written.</summary>
-internal static class StorageIdentity
+/// <remarks>Its layout is the same in all formats, so that every program can tell a newer format from damage.</remarks>
+/// <param name="Format">The version of the format of the whole directory. Each library level has its own.</param>
+internal sealed record StorageIdentity(string Cluster, NodeId Node, uint Format)
 {
-    public const uint Version = 6;
+    /// <summary>The format of the first library level.</summary>
+    public const uint FirstFormat = 6;
+
+    public const uint MaxFormat = FirstFormat + ClusterMetadata.MaxLibraryLevel - LibraryLevels.First;
 
     private const ulong Magic = 0x6B73694474666152;     // "RaftDisk"
 
-    public static void Write(ByteWriter buffer, ClusterName cluster, NodeId self)
+    /// <summary>The highest library level that the log may have.</summary>
+    public int LibraryLevel => (int)(Format - FirstFormat) + LibraryLevels.First;
+
+    public static void Write(ByteWriter buffer, ClusterName cluster, NodeId self, int libraryLevel = LibraryLevels.First)
     {
         buffer.WriteUInt64(Magic);
-        buffer.WriteUInt32(Version);
+        buffer.WriteUInt32(FirstFormat + (uint)(libraryLevel - LibraryLevels.First));
         buffer.WriteUInt32((uint)cluster.Name.Length);
         buffer.WriteUInt64(self.Value);
         buffer.WriteBytes(Encoding.ASCII.GetBytes(cluster.Name));
         buffer.WriteUInt32(Checksum.Compute(buffer.Written));
     }
 
-    /// <summary>Checks that a storage belongs to a node.</summary>
     /// <exception cref="StorageCorruptionException">The file is damaged.</exception>
-    /// <exception cref="StorageUnusableException">The storage belongs to another node or cluster, or has another format.</exception>
-    public static void Check(ReadOnlyMemory<byte> content, string path, string directory, ClusterName cluster, NodeId self)
-    {
-        var (name, node) = Read(content, path, directory);
-        if (name != cluster.Name)
-            throw new StorageUnusableException(directory, $"it belongs to the cluster {name}, not to {cluster}");
-        if (node != self) throw new StorageUnusableException(directory, $"it belongs to {node}, not to {self}");
-    }
-
-    /// <exception cref="StorageCorruptionException">The file is damaged.</exception>
-    /// <exception cref="StorageUnusableException">The storage has another format.</exception>
-    public static (string Cluster, NodeId Node) Read(ReadOnlyMemory<byte> content, string path, string directory)
+    public static StorageIdentity Read(ReadOnlyMemory<byte> content, string path)
     {
         var bytes = new StorageByteReader(content, path, 0);
         if (bytes.ReadUInt64() is var magic and not Magic)
@@ -49,10 +45,6 @@ internal static class StorageIdentity
         if ((bytes.ReadUInt32(), Checksum.Compute(content.Span[..^4])) is var (expected, found) && found != expected)
             throw new StorageCorruptionException(path, 0, Checksum.DescribeMismatch("the bytes before it", found, expected));
 
-        if (version != Version)
-            throw new StorageUnusableException(
-                directory, $"it has format {version}, but this program reads format {Version}: use the version of RxRaft that wrote it");
-
-        return (name, node);
+        return new(name, node, version);
     }
 }

@@ -13,4 +13,7 @@ internal sealed record StorageContents(
 {
     /// <summary>The <see cref="ToleratedDamage"/> that was found; null if all files are intact.</summary>
     public StorageCorruptionException? Damage { get; init; }
+
+    /// <summary>The highest library level that the format of the directory allows.</summary>
+    public int LibraryLevel { get; init; } = LibraryLevels.First;
 }

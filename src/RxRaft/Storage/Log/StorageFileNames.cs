@@ -5,7 +5,7 @@ namespace RxRaft.Storage;
 /// <summary>The names of the files in a storage directory.</summary>
 internal static class StorageFileNames
 {
-    public const string Lock = "lock", Identity = "identity", Restoring = "restoring", UnfinishedSuffix = ".tmp";
+    public const string Lock = "lock", Identity = "identity", Restoring = "restoring", Release = "release", UnfinishedSuffix = ".tmp";
 
     private const string SegmentPrefix = "log-", SnapshotPrefix = "snapshot-";
 
@@ -29,9 +29,9 @@ internal static class StorageFileNames
         && (finalName == Identity || ParseSegmentNumber(finalName).IsSome || ParseSnapshotNumber(finalName).IsSome);
 
     /// <summary>Returns whether a directory with this name in it still counts as empty.</summary>
-    /// <remarks>File systems and storage servers put the others at the root of a new volume.</remarks>
+    /// <remarks>Our own two files hold no data. File systems and storage servers put the others at the root of a new volume.</remarks>
     public static bool IsIgnored(string name) =>
-        name is Lock or "lost+found" or ".DS_Store" or ".snapshot" or ".zfs" or "System Volume Information" or "$RECYCLE.BIN";
+        name is Lock or Release or "lost+found" or ".DS_Store" or ".snapshot" or ".zfs" or "System Volume Information" or "$RECYCLE.BIN";
 
     /// <summary>Returns whether a file is a segment, a snapshot or unfinished.</summary>
     public static bool IsData(string name) => ParseSegmentNumber(name).IsSome || ParseSnapshotNumber(name).IsSome || IsUnfinished(name);

@@ -37,14 +37,21 @@ internal sealed class StorageReader(IFileSystem files, ClusterName cluster, Node
     /// <summary>Returns the cluster and node that the identity file names.</summary>
     public static (ClusterName Cluster, NodeId Node) ReadOwner(IFileSystem files)
     {
-        var content = new StorageReader(files, cluster: default, self: default).ReadFile(StorageFileNames.Identity);
-        var (name, node) = StorageIdentity.Read(content, files.GetPath(StorageFileNames.Identity), files.Directory);
-        return (new(name), node);
+        var identity = new StorageReader(files, cluster: default, self: default).ReadIdentity();
+        return (new(identity.Cluster), identity.Node);
     }
 
-    /// <inheritdoc cref="StorageIdentity.Check"/>
-    private void CheckIdentity() => StorageIdentity.Check(
-        ReadFile(StorageFileNames.Identity), files.GetPath(StorageFileNames.Identity), files.Directory, cluster, self);
+    /// <summary>Checks that the storage belongs to this node.</summary>
+    /// <inheritdoc cref="Read()" path="/exception"/>
+    private StorageIdentity CheckIdentity()
+    {
+        var identity = ReadIdentity();
+        if (identity.Cluster != cluster.Name)
+            throw new StorageUnusableException(files.Directory, $"it belongs to the cluster {identity.Cluster}, not to {cluster}");
+        if (identity.Node != self) throw new StorageUnusableException(files.Directory, $"it belongs to {identity.Node}, not to {self}");
+
+        return identity;
+    }
 
     /// <summary>Reads and checks all files.</summary>
     /// <exception cref="StorageCorruptionException">A file is damaged.</exception>
@@ -55,7 +62,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterName cluster, Node
     /// <param name="log">An empty builder. After an exception it has the records before the damage.</param>
     public StorageContents Read(LogBuilder log)
     {
-        CheckIdentity();
+        var identity = CheckIdentity();
 
         var segments = FindSegments();
         var lastUsed = FindLastUsedSegment(segments);
@@ -87,6 +94,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterName cluster, Node
             new(IsNew: false, log.Segments.All.Count, log.ChangeCount, log.EntryCount, tornTail, obsoleteFiles.ToValueList()))
         {
             Damage = log.SkippedDamage ?? snapshotDamage,
+            LibraryLevel = identity.LibraryLevel,
         };
     }
 
@@ -119,6 +127,19 @@ internal sealed class StorageReader(IFileSystem files, ClusterName cluster, Node
 
     /// <summary>Returns the CRC-32C of the cluster's name, which identifies the cluster in segment headers.</summary>
     internal static uint GetClusterChecksum(ClusterName cluster) => Checksum.Compute(Encoding.ASCII.GetBytes(cluster.Name));
+
+    private StorageIdentity ReadIdentity()
+    {
+        var identity = StorageIdentity.Read(ReadFile(StorageFileNames.Identity), files.GetPath(StorageFileNames.Identity));
+        if (identity.Format < StorageIdentity.FirstFormat)
+            throw StorageUnusableException.Create(
+                files.Directory, $"has format {identity.Format}, which is older than RxRaft 0.1.0: use the program that wrote it");
+        if (identity.Format > StorageIdentity.MaxFormat)
+            throw StorageUnusableException.Create(files.Directory, LibraryRelease.DescribeNewerData(
+                StorageVersion.FindNewerRelease(files), $"format {identity.Format}", $"format {StorageIdentity.MaxFormat}"));
+
+        return identity;
+    }
 
     private void DropCache(string name)
     {

@@ -58,7 +58,7 @@ public sealed class Backup : IDisposable
 
     private IEnumerable<ReadOnlyMemory<byte>> GetParts()
     {
-        yield return BackupFile.CreateHeader(Info.FileBytes);
+        yield return BackupFile.CreateHeader(Info.FileBytes, Info.LibraryLevel);
 
         foreach (var block in contents.EncodeBlocks())
         {

@@ -46,6 +46,9 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
     /// <summary>Encodes the blocks one at a time, so that the log is never in memory twice. The last block is empty.</summary>
     public IEnumerable<byte[]> EncodeBlocks()
     {
+        if (Log.Configuration.Metadata.LibraryLevel is > LibraryLevels.First and var level)
+            yield return Encoding.ASCII.GetBytes(LibraryLevels.FindRelease(level) ?? "");
+
         var buffer = new ByteWriter();
         buffer.WriteVarint((ulong)Cluster.Name.Length);
         buffer.WriteBytes(Encoding.ASCII.GetBytes(Cluster.Name));
@@ -66,6 +69,7 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
         yield return [];
     }
 
+    /// <summary>Decodes the blocks that follow the name of the release.</summary>
     /// <exception cref="StorageCorruptionException">The blocks are not a log.</exception>
     /// <exception cref="ArgumentException">The name or the time is invalid.</exception>
     public static BackupContents Decode(Func<StorageByteReader> readBlock)

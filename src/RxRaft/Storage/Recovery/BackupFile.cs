@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Generic;
 using System.IO;
 using System.Security.Cryptography;
+using System.Text;
 using System.Threading;
 
 namespace RxRaft.Storage;
@@ -11,8 +12,11 @@ internal static class BackupFile
 {
     internal const int HeaderLength = 24;
 
-    private const uint Version = 5;
-    private const string Advice = "copy it again, or use another backup", Upgrade = "use the version of RxRaft that wrote it";
+    /// <summary>The format of the first library level. Each later level has the next one, which names its release.</summary>
+    private const uint FirstFormat = 5;
+
+    private const uint MaxFormat = FirstFormat + ClusterMetadata.MaxLibraryLevel - LibraryLevels.First;
+    private const string Advice = "copy it again, or use another backup";
 
     private static ReadOnlySpan<byte> Magic => "RaftBack"u8;
 
@@ -32,11 +36,11 @@ internal static class BackupFile
         }).Describe(file.Length);
     }
 
-    internal static byte[] CreateHeader(long fileLength, uint version = Version)
+    internal static byte[] CreateHeader(long fileLength, int libraryLevel)
     {
         var header = new ByteWriter();
         header.WriteBytes(Magic);
-        header.WriteUInt32(version);
+        header.WriteUInt32(FirstFormat + (uint)(libraryLevel - LibraryLevels.First));
         header.WriteUInt64((ulong)fileLength);
         header.WriteUInt32(Checksum.Compute(header.Written));
         return header.Written.ToArray();
@@ -62,13 +66,9 @@ internal static class BackupFile
     /// <summary>Checks a backup and reads its log. Afterwards the stream is at the first byte of the snapshot.</summary>
     internal static BackupContents Read(Stream file, string path, Action<long> onProgress)
     {
-        CheckHeader(file, path);
+        var format = CheckHeader(file, path);
         CheckHash(file, path, onProgress);
-
-        var contents = Decode(file, path);
-        return contents.Log.Configuration.Metadata.LibraryLevel is > ClusterMetadata.MaxLibraryLevel and var level
-            ? throw new InvalidBackupException(path, $"has library level {level}, which this program does not know: {Upgrade}")
-            : contents;
+        return Decode(file, path, format);
     }
 
     /// <summary>Reads the next bytes of a stream. Each chunk is valid until the next one is read.</summary>
@@ -83,7 +83,8 @@ internal static class BackupFile
         }
     }
 
-    private static void CheckHeader(Stream file, string path)
+    /// <returns>The format.</returns>
+    private static uint CheckHeader(Stream file, string path)
     {
         if (!file.CanSeek) throw new InvalidBackupException(path, "is not a regular file: save the backup to a file first");
 
@@ -97,11 +98,10 @@ internal static class BackupFile
         var fields = new StorageByteReader(header.AsMemory(Magic.Length), path, Magic.Length);
         var (version, length, actual) = (fields.ReadUInt32(), fields.ReadUInt64(), (ulong)file.Length);
         var problem = fields.ReadUInt32() != Checksum.Compute(header.AsSpan(..^sizeof(uint))) ? $"is damaged in its header: {Advice}"
-            : version != Version ? $"has format {version}, but this program reads format {Version}: {Upgrade}"
             : actual < length ? $"is cut off after {actual} of {length} bytes: {Advice}"
             : actual > length ? $"is too long, with {actual} instead of {length} bytes: {Advice}"
             : null;
-        if (problem is not null) throw new InvalidBackupException(path, problem);
+        return problem is null ? version : throw new InvalidBackupException(path, problem);
     }
 
     private static void CheckHash(Stream file, string path, Action<long> onProgress)
@@ -119,14 +119,19 @@ internal static class BackupFile
         onProgress(file.Position);
     }
 
-    private static BackupContents Decode(Stream file, string path)
+    private static BackupContents Decode(Stream file, string path, uint format)
     {
+        if (format < FirstFormat) throw CreateUnreadable(path, $"has format {format}, which is older than RxRaft 0.1.0");
+
         try
         {
             file.Position = HeaderLength;
+            var release = format > FirstFormat ? LibraryLevels.ParseRelease(Encoding.ASCII.GetString(ReadBlock(file))) : null;
+            if (format > MaxFormat) throw CreateTooNew(path, format, release);
+
             var contents = BackupContents.Decode(() =>
             {
-                var block = ReadBytes(file, BinaryPrimitives.ReadInt32LittleEndian(ReadBytes(file, sizeof(int))));
+                var block = ReadBlock(file);
                 return new(block, path, file.Position - block.Length);
             });
             return contents.Log.Snapshot.Size == file.Length - SHA256.HashSizeInBytes - file.Position
@@ -134,9 +139,17 @@ internal static class BackupFile
         }
         catch (Exception exception) when (exception is StorageCorruptionException or EndOfStreamException or ArgumentException)
         {
-            throw new InvalidBackupException(path, $"is intact, but has content that this program cannot read: {Upgrade}", exception);
+            throw CreateUnreadable(path, $"is intact, but has content that RxRaft {LibraryRelease.Own} cannot read", exception);
         }
     }
+
+    private static InvalidBackupException CreateTooNew(string path, uint format, string? release) =>
+        new(path, LibraryRelease.DescribeNewerData(release, $"format {format}", $"format {MaxFormat}")) { IsIntact = true };
+
+    private static InvalidBackupException CreateUnreadable(string path, string problem, Exception? cause = null) =>
+        new(path, $"{problem}: use the version of RxRaft that wrote it", cause) { IsIntact = true };
+
+    private static byte[] ReadBlock(Stream file) => ReadBytes(file, BinaryPrimitives.ReadInt32LittleEndian(ReadBytes(file, sizeof(int))));
 
     private static byte[] ReadBytes(Stream file, int count)
     {

@@ -41,4 +41,7 @@ public sealed record BackupInfo
 internal sealed class InvalidBackupException : RaftException
 {
     internal InvalidBackupException(string path, string problem, Exception? cause = null) : base($"{path} {problem}", cause) { }
+
+    /// <summary>Whether the checksum is right, so that only another version of RxRaft is needed.</summary>
+    public bool IsIntact { get; init; }
 }

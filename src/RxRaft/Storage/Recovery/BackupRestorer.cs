@@ -22,6 +22,8 @@ internal sealed class BackupRestorer(IFileSystem files, ClusterName cluster, Nod
         {
             DeleteData();
             WriteMarker();
+            if (state.Log.Configuration.Metadata.LibraryLevel is > LibraryLevels.First and var level)
+                StorageVersion.Raise(files, StorageFileNames.Restoring, cluster, self, level);
             WriteLog(state, WriteSnapshot(state.Log.Snapshot, snapshotChunks, onProgress), onProgress);
         }
         catch (Exception)
@@ -93,7 +95,8 @@ internal sealed class BackupRestorer(IFileSystem files, ClusterName cluster, Nod
 
     private void DeleteData()
     {
-        foreach (var name in files.GetFileNames().Filter(StorageFileNames.IsData)) files.Delete(name);
+        foreach (var name in files.GetFileNames().Filter(name => StorageFileNames.IsData(name) || name == StorageFileNames.Release))
+            files.Delete(name);
         files.SyncDirectory();
     }
 

@@ -3,7 +3,7 @@ namespace RxRaft.Storage;
 /// <summary>Turns the log of an old cluster into the first state of a new one, with one voter.</summary>
 /// <remarks>
 /// Every configuration is replaced, not only the latest: a node that joins uses each one that it receives (§4.1), and would contact the
-/// members of the old cluster. Positions, commands and feature levels stay, so every state machine computes the same state as before.
+/// members of the old cluster. Positions, commands and all levels stay, so every state machine computes the same state as before.
 /// One more configuration marks the restore for the state machines, and pauses the service.
 /// </remarks>
 internal static class NewCluster
@@ -57,6 +57,7 @@ internal static class NewCluster
         {
             Metadata = metadata with
             {
+                LibraryLevel  = LibraryLevels.GetActive(configuration.Metadata),
                 FeatureLevel  = configuration.Metadata.FeatureLevel,
                 StateMachines = configuration.Metadata.StateMachines,
                 Contracts     = configuration.Metadata.Contracts,

@@ -34,9 +34,7 @@ internal sealed record StoppedStorage(string Directory, ClusterName Cluster, Nod
         if (storage.Log.Configuration.IsEmpty)
             throw StorageUnusableException.Create(files.Directory, $"has no cluster's data, because {node} is blank: use another node");
 
-        return storage.Log.Configuration.Metadata.LibraryLevel is > ClusterMetadata.MaxLibraryLevel and var level
-            ? throw StorageUnusableException.Create(files.Directory, $"has library level {level}: use the version of RxRaft that wrote it")
-            : storage;
+        return storage;
     }
 
     /// <inheritdoc cref="DataDirectory.CreateBackup"/>

@@ -5,6 +5,8 @@ namespace RxRaft.Tests;
 /// <summary>Single steps of S1, from a blank disk. The tests in Simulation/Deployments show the same rules in whole clusters.</summary>
 public class IdentityTests
 {
+    private const int Next = ClusterMetadata.MaxLibraryLevel + 1;
+
     private static readonly Timeouts Long = new(Ms(1_000), Ms(2_000), Ms(100), 0.05);
 
     [Fact]
@@ -93,11 +95,47 @@ public class IdentityTests
     [Fact]
     public void Node_below_the_library_level_of_the_cluster_is_rejected()
     {
-        var upgraded = Raft.Boot(S1, ClusterConfiguration.Empty, Given.Settings, CreateStorageAtLevel(2), 7, maxLibraryLevel: 2);
+        var upgraded = Raft.Boot(S1, ClusterConfiguration.Empty, Given.Settings, CreateStorageAtLevel(Next), 7, maxLibraryLevel: Next);
 
         var step = upgraded.State.Receive(S2, Messages.Heartbeat(5) with { Sender = InfoOf(S2) });
 
         Assert.Equal((T(0), SenderRejectionCause.OldVersion), (step.State.CurrentTerm, step.Reply<SenderRejected>().Cause));
+    }
+
+    [Theory]
+    [InlineData(nameof(AppendEntries))]
+    [InlineData(nameof(InstallSnapshot))]
+    [InlineData(nameof(SenderRejected))]
+    public void Node_that_lacks_the_library_level_of_its_cluster_stores_nothing_and_names_both_releases(string kind)
+    {
+        var member = Member();
+        var raised = CreateStorageAtLevel(Next).Log.Configuration;
+        RaftMessage message = kind switch
+        {
+            nameof(AppendEntries) => Messages.Heartbeat(5) with { Entries = Seq1(new LogEntry(At(5, 1), new Payload.Configure(raised))) },
+            nameof(InstallSnapshot) => new InstallSnapshot(T(5), new(1), new(At(5, 1), raised, 0), Offset: 0, Data: default),
+            _ => new SenderRejected(T(5), SenderRejectionCause.OldVersion, member.Identity.Info),
+        };
+
+        var step = member.Receive(S2, message with { Sender = InfoOf(S2) with { LibraryLevel = Next, NewerRelease = "9.1.0" } });
+
+        Assert.Empty(step.Effects);
+        Assert.Equal(
+            "S1 is too old for the cluster of S2: S2 has library level 3 (RxRaft 9.1.0), but S1 has library level 2 (RxRaft 0.2.0). "
+            + "Upgrade RxRaft at S1, and keep its data directory",
+            Assert.Single(step.State.Alarms).Message);
+    }
+
+    [Theory]
+    [InlineData(false, ClusterMetadata.MaxLibraryLevel)]
+    [InlineData(true, 1)]
+    public void New_cluster_begins_at_the_highest_library_level_unless_a_node_holds_upgrades(bool isHeld, int expected)
+    {
+        var nodes = NodeMap.Of((S1, InfoOf(S1)), (S2, InfoOf(S2) with { HoldUpgrades = isHeld }));
+
+        var first = Bootstrap.CreateFirstConfiguration(ClusterConfiguration.Of(1, 2), nodes, random: 1);
+
+        Assert.Equal(expected, first.Metadata.LibraryLevel);
     }
 
     [Fact]
@@ -116,15 +154,15 @@ public class IdentityTests
     }
 
     [Theory]
-    [InlineData(1, 1)]
-    [InlineData(2, 2)]
-    [InlineData(3, 2)]
+    [InlineData(Next - 1, Next - 1)]
+    [InlineData(Next, Next)]
+    [InlineData(Next + 1, Next)]
     public void Leader_raises_the_library_level_to_the_lowest_of_all_members(int levelOfS3, int expected)
     {
         var leader = Leader();
-        leader = leader.WithInfo(leader.Identity.Info with { LibraryLevel = 2 }).Applied().State;
+        leader = leader.WithInfo(leader.Identity.Info with { LibraryLevel = Next }).Applied().State;
 
-        leader = AnswerHeartbeats(leader, InfoOf(S2) with { LibraryLevel = 3 }, InfoOf(S3) with { LibraryLevel = levelOfS3 });
+        leader = AnswerHeartbeats(leader, InfoOf(S2) with { LibraryLevel = Next + 1 }, InfoOf(S3) with { LibraryLevel = levelOfS3 });
 
         Assert.Equal(expected, leader.Configuration.Metadata.LibraryLevel);
     }

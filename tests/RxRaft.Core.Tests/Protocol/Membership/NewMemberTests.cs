@@ -177,7 +177,11 @@ public class NewMemberTests
     [Fact]
     public void Learner_becomes_voter_only_when_it_has_received_a_configuration()
     {
-        var cluster = new TestCluster(Given.SettingsWith(new() { MaxAppendBytes = 1 }), S1);
+        // Only at the first library level can a log begin without a configuration.
+        var founded = FoundedCluster.AddMetadata(ClusterConfiguration.Of(1), Given.Settings);
+        var first = founded with { Metadata = founded.Metadata with { LibraryLevel = LibraryLevels.First } };
+        var content = PersistentState.Empty with { Log = RaftLog.FromSnapshot(Snapshot.CreateInitial(first)) };
+        var cluster = new TestCluster(Given.SettingsWith(new() { MaxAppendBytes = 1 }) with { HoldUpgrades = true }, content);
         cluster.ElectLeader();
         cluster.ProposeCommands(5);
         cluster.StartBlank(S2);

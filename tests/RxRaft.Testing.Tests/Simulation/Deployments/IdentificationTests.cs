@@ -9,9 +9,14 @@ public sealed class IdentificationTests
     public void Node_of_another_cluster_with_the_same_name_is_rejected_and_keeps_its_log()
     {
         using var store = StartWithValue(nodes: 3);
-        using var other = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed: 2) with { Origin = ClusterOrigin.Blank });
+
+        // The simulator would take another entry with the same term and index for a violation of Log Matching.
+        var later = ProtocolOptions.Paper with { MinTerm = 5 };
+        using var other = KeyValueCluster.StartWithLeader(
+            SimulatedClusterOptions.Create(3, seed: 2) with { Origin = ClusterOrigin.Blank, Protocol = later });
         var (node, term) = (store.Follower, store.Cluster.GetState(store.Leader).CurrentTerm);
-        var foreign = other.Cluster.GetDurableState(node) with { CurrentTerm = new(9), VotedFor = None };
+        var stored = other.Cluster.GetDurableState(node);
+        var foreign = stored with { CurrentTerm = stored.CurrentTerm.Next, VotedFor = None };
 
         store.Redeploy(node, new(foreign, default));
         store.RunForMilliseconds(2_000);

@@ -32,6 +32,46 @@ public sealed class LibraryLevelTests
     }
 
     [Fact]
+    public void Held_level_allows_a_rollback()
+    {
+        using var store = StartAndUpgrade(holdsUpgrades: true, S1, S2, S3);
+        var progress = UpgradeText.DescribeProgress(store.Cluster.GetState(store.Leader)).IfNone("");
+
+        store.Cluster.Downgrade(S2);
+        store.Redeploy(S2);
+
+        Assert.StartsWith($"Upgrade held by HoldUpgrades at S1 S2 S3: library level {Level + 1} ", progress);
+        Assert.Equal("value", store.ReadValue(S2));
+    }
+
+    [Fact]
+    public void Held_level_rises_when_the_operator_finishes_the_upgrade()
+    {
+        using var store = StartAndUpgrade(holdsUpgrades: true, S1, S2, S3);
+
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store.Cluster[store.Leader].Operators.TryFinishUpgrade()));
+        Assert.Equal(Level + 1, store.Configuration.Metadata.LibraryLevel);
+    }
+
+    [Fact]
+    public void Upgrade_cannot_be_finished_while_an_old_node_is_a_member()
+    {
+        using var store = StartAndUpgrade(holdsUpgrades: true, S1, S2);
+
+        var outcome = store.Cluster.Await(store.Cluster[store.Leader].Operators.TryFinishUpgrade());
+
+        Assert.Contains("is missing at S3", Assert.IsType<RequestOutcome.Rejected>(outcome).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Canary_with_a_newer_library_is_not_among_the_oldest_members_whose_hold_delays_a_first_use()
+    {
+        using var store = StartAndUpgrade(holdsUpgrades: true, S1);
+
+        Assert.Equal(NodeSet.Of(S2, S3), FeatureLevels.FindOldestMembers(store.Cluster.GetState(store.Leader)));
+    }
+
+    [Fact]
     public void Old_node_cannot_become_a_voter_of_an_upgraded_cluster()
     {
         using var store = StartAndUpgrade(S1, S2, S3);
@@ -80,11 +120,14 @@ public sealed class LibraryLevelTests
         Assert.Contains("needs a newer version", failure.Message, StringComparison.Ordinal);
     }
 
-    private static KeyValueCluster StartAndUpgrade(params NodeId[] nodes)
+    private static KeyValueCluster StartAndUpgrade(params NodeId[] nodes) => StartAndUpgrade(holdsUpgrades: false, nodes);
+
+    private static KeyValueCluster StartAndUpgrade(bool holdsUpgrades, params NodeId[] nodes)
     {
         var store = StartWithValue(nodes: 3, newNodes: 1);
         foreach (var node in nodes)
         {
+            store.Cluster.SetHoldUpgrades(node, holdsUpgrades);
             store.Cluster.Upgrade(node);
             store.Redeploy(node);
             store.RunForMilliseconds(1_500);

@@ -86,6 +86,14 @@ public sealed class UpgradeTestFileTests : RecordingTestBase
     }
 
     [Fact]
+    public void File_of_a_newer_release_is_reported_with_both_releases()
+    {
+        File.WriteAllText(GetPath(1), """{ "libraryLevel": 9, "levelRelease": "9.1.0" }""");
+
+        AssertUnsafe(Pay(new()), "main.level-1.json needs RxRaft 9.1.0 or later: it has library level 9, but this program has RxRaft 0.");
+    }
+
+    [Fact]
     public void Reformatted_file_passes()
     {
         var workload = Define(new Shelf([], []), new Store("ä + \"b\"\n😀", 1.10m), new Store("", 2));

@@ -30,7 +30,8 @@ public sealed class UpgradeTestTimerTests : RecordingTestBase
 
         foreach (var level in new[] { 1, 2 })
         {
-            var results = LevelRecording.Parse(File.ReadAllText(GetPath(level))).NewCluster.Commands.Select(line => line.Outcome.Result);
+            var recording = LevelRecording.Parse(File.ReadAllText(GetPath(level)), GetPath(level));
+            var results = recording.NewCluster.Commands.Select(line => line.Outcome.Result);
             Assert.InRange(results.Count(result => result == """{"bid":true}"""), 10, 20);
         }
     }

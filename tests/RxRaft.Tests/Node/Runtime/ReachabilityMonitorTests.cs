@@ -54,6 +54,35 @@ public sealed class ReachabilityMonitorTests
         Assert.Equal(1, cluster.Await(proposal));
     }
 
+    [Theory]
+    [InlineData(5, false)]
+    [InlineData(20, true)]
+    public void Peer_that_is_not_understood_for_longer_than_one_report_is_an_alarm_with_its_cause(int seconds, bool isAlarm)
+    {
+        var state = ListNodes.StartWithLeader()[1].Node.State;
+        var (scheduler, inputs) = (new TestScheduler(), new List<Input>());
+        var transport = new MisunderstandingTransport(node => node.Value == 2 && scheduler.Clock <= TimeSpan.FromSeconds(seconds).Ticks);
+        using var monitor = new ReachabilityMonitor(transport, () => state).Run(scheduler).Subscribe(inputs.Add);
+
+        scheduler.AdvanceTo(TimeSpan.FromSeconds(100).Ticks);
+
+        string[] expected = isAlarm ? ["MemberUnreachable: the cause at S2", "MemberUnreachable: ended"] : [];
+        Assert.Equal(expected, inputs.Cast<Input.AlarmChanged>().Select(change => $"{change.Kind}: {change.Message.IfNone("ended")}"));
+    }
+
+    private sealed class MisunderstandingTransport(Func<NodeId, bool> isIncompatible) : ITransport
+    {
+        public NodeId NodeId => new(1);
+
+        public IObservable<Seq<Input.Receive>> Received => throw new NotSupportedException();
+
+        public bool IsKnownNode(NodeId node) => true;
+
+        public string? FindIncompatibility(NodeId node) => isIncompatible(node) ? $"the cause at {node}" : null;
+
+        public void Send(NodeId to, RaftMessage message) => throw new NotSupportedException();
+    }
+
     private sealed class BrokenTransport(ITransport transport, Exception failure) : ITransport
     {
         public NodeId NodeId => transport.NodeId;

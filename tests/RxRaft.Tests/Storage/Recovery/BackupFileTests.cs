@@ -42,12 +42,18 @@ public sealed class BackupFileTests
     }
 
     [Fact]
-    public async Task Newer_format_is_not_called_damaged()
+    public async Task Newer_format_is_reported_with_both_releases()
     {
-        var bytes = await CreateBytes();
-        BackupFile.CreateHeader(bytes.Length, version: 6).CopyTo(bytes, 0);
+        var body = (await CreateBytes())[..^SHA256.HashSizeInBytes];
+        BackupFile.CreateHeader(body.Length + SHA256.HashSizeInBytes, ClusterMetadata.MaxLibraryLevel + 1).CopyTo(body, 0);
+        "9.1.0"u8.CopyTo(body.AsSpan(BackupFile.HeaderLength + sizeof(int)));
 
-        Assert.StartsWith("b has format 6", Reject(bytes));
+        var failure = Assert.Throws<InvalidBackupException>(() => Verify([.. body, .. SHA256.HashData(body)]));
+
+        Assert.True(failure.IsIntact);
+        Assert.StartsWith(
+            $"b needs RxRaft 9.1.0 or later: it has format 7, but this program has RxRaft {LibraryRelease.Own}, which reads up to format 6",
+            failure.Message);
     }
 
     [Fact]

@@ -47,7 +47,16 @@ internal static class Handshake
         From            = self.Value,
         To              = peer.Value,
         ClusterIdentity = identity.Value,
+        LibraryVersion  = LibraryRelease.Own,
     };
+
+    /// <summary>Returns the release of RxRaft that has sent a Hello. Only the nodes of the first release do not say it.</summary>
+    public static string GetRelease(Proto.Hello hello) => hello switch
+    {
+        { IsClient: true } => LibraryLevels.ParseRelease(hello.ClientVersion?.LibraryVersion ?? ""),
+        { LibraryVersion: "", MaxVersion: Version } => LibraryLevels.FindRelease(LibraryLevels.First),
+        _ => LibraryLevels.ParseRelease(hello.LibraryVersion),
+    } ?? ProgramVersion.Unknown;
 
     /// <summary>Reads the preface and the frame after it, and then stops reading. A failure closes the connection.</summary>
     public static void ReadFirstFrame(this Connection connection, Action<Frame> onFrame) => connection.StartReading(connection.Loop, () =>
@@ -140,8 +149,9 @@ internal static class Handshake
     private static HandshakeResult.Rejected? RequireCommonVersion(Proto.Hello hello, NodeId self) =>
         Version < hello.MinVersion || Version > hello.MaxVersion
             ? new(ConnectionRejectionReason.NoCommonVersion,
-                TextFormat.Invariant($"The connecting node supports versions {hello.MinVersion} to {hello.MaxVersion}, ")
-                + TextFormat.Invariant($"but {self} supports only version {Version}"))
+                $"The connecting {(hello.IsClient ? "client" : "node")} has RxRaft {GetRelease(hello)} "
+                + TextFormat.Invariant($"(protocol versions {hello.MinVersion} to {hello.MaxVersion}), ")
+                + TextFormat.Invariant($"but {self} has RxRaft {LibraryRelease.Own} (version {Version}): upgrade the older one"))
             : null;
 
     private static HandshakeResult.Rejected? RequireSameName(Proto.Hello hello, ClusterName cluster, NodeId self) =>

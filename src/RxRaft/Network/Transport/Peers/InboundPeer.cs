@@ -27,6 +27,9 @@ internal sealed class InboundPeer : IDisposable
         resources = [link, connection, readerLoop, connection.CloseWhenUntrusted()];
     }
 
+    /// <summary>The peer's release of RxRaft.</summary>
+    public required string Release { get; init; }
+
     public IPEndPoint RemoteEndPoint => connection.Socket.RemoteEndPoint;
 
     /// <inheritdoc cref="Connection.CloseReason"/>

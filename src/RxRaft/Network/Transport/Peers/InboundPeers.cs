@@ -42,7 +42,10 @@ internal sealed class InboundPeers(TransportContext context, PeerTable peers, Op
         var peer = peers.Admit(from, hello.Addresses)
             ?? throw new ConnectionRejectedException(ConnectionRejectionReason.UnknownNode, $"{from} was removed");
 
-        var inbound = new InboundPeer(context, connection, new(from, Options.MaxFrameBytes, context.Monitor, operators), peers);
+        var inbound = new InboundPeer(context, connection, new(from, Options.MaxFrameBytes, context.Monitor, operators), peers)
+        {
+            Release = Handshake.GetRelease(hello),
+        };
         Close(from, DescribeReplacement(from, hello.IsTentative), isReplaced: true);
         connections[from] = inbound;
         peer.Step(new LinkInput.InboundOpened());
@@ -67,9 +70,19 @@ internal sealed class InboundPeers(TransportContext context, PeerTable peers, Op
         // The peer can connect again before this loop hears that the reader has closed the connection.
         reason = inbound.CloseReason ?? reason;
         inbound.Dispose();
+        if (reason is InvalidFrameException) peers.Find(node)?.ReportIncompatibility(DescribeInvalidFrame(node, inbound.Release, reason));
         if (!isReplaced) peers.Find(node)?.Step(new LinkInput.InboundEnded());
         if (!context.Monitor.ReportIfRejected(inbound.RemoteEndPoint, node, reason))
             context.Monitor.Report(new TransportEvent.Disconnected(node, ConnectionDirection.Inbound, reason.Message));
+    }
+
+    private string DescribeInvalidFrame(NodeId peer, string release, Exception failure)
+    {
+        var self = Options.NodeId;
+        var remedy = release == LibraryRelease.Own
+            ? $"Both have RxRaft {release}: give them the same {nameof(Options.MaxFrameBytes)}, and check the network between them"
+            : $"{peer} has RxRaft {release}, and {self} has {LibraryRelease.Own}: run the same release at both";
+        return $"{self} cannot understand {peer} ({failure.Message}). {remedy}";
     }
 
     /// <summary>Sends a Pong if one is due, so that it arrives before the Welcome of a new connection.</summary>

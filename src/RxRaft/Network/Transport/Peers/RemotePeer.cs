@@ -7,6 +7,9 @@ namespace RxRaft.Transport;
 /// <remarks>Any thread may create it and use its properties. Call its methods on the transport's loop.</remarks>
 internal sealed class RemotePeer : IDisposable
 {
+    /// <summary>Longer than a peer waits between two attempts to connect.</summary>
+    private static readonly TimeSpan IncompatibilityTime = TimeSpan.FromSeconds(5);
+
     private readonly TransportContext context;
     private readonly Dialer<WelcomedConnection> dialer;
     private readonly ReducerRunner<PeerLink, LinkInput, LinkEffect> link;
@@ -14,6 +17,7 @@ internal sealed class RemotePeer : IDisposable
     private IDisposable watches = Disposable.Empty;
     private Connection? current;
     private WelcomedConnection? offered;
+    private volatile RecentProblem? incompatibility;
 
     public RemotePeer(TransportContext context, NodeId id, Seq<HostAddress> addresses)
     {
@@ -43,6 +47,9 @@ internal sealed class RemotePeer : IDisposable
     /// <summary>The time of the last Raft message from the peer.</summary>
     public MonotonicTime LastReceivedAt { get; set; } = MonotonicTime.Never;
 
+    /// <inheritdoc cref="ITransport.FindIncompatibility"/>
+    public string? Incompatibility => incompatibility is { } problem && context.Loop.Time < problem.End ? problem.Text : null;
+
     private Traffic Traffic => current?.Traffic ?? Traffic.None;
 
     public void Start() => dialer.Step(new DialInput.Start());
@@ -57,6 +64,10 @@ internal sealed class RemotePeer : IDisposable
     {
         if (!expected.IsEmpty && dialer.Addresses.HasAlternative) Step(new LinkInput.ExpectedAt(expected, dialer.Addresses.LastConnected));
     }
+
+    /// <summary>Records that a message or a handshake was not understood. The first text stays, so that its alarm is logged once.</summary>
+    public void ReportIncompatibility(string problem) =>
+        incompatibility = new(Incompatibility ?? problem, context.Loop.Time + IncompatibilityTime);
 
     /// <summary>Called periodically.</summary>
     public void ReportDrops()
@@ -151,6 +162,10 @@ internal sealed class RemotePeer : IDisposable
         var reason = attempt.Failures.Head.RejectionReason.Map(number => (ConnectionRejectionReason)number);
         monitor.CountFailedAttempt();
         if (reason.Is(ConnectionRejectionReason.WrongCluster)) monitor.ForeignPeers.OnNext(Id);
+        if (reason.Is(ConnectionRejectionReason.NoCommonVersion))
+            ReportIncompatibility($"{context.Options.NodeId} cannot connect to {Id}. {attempt.Message}");
         if (failure.IsNew) monitor.Report(new TransportEvent.ConnectFailed(Id, attempt.Address.ToEndPoint(), reason, attempt.Message));
     }
+
+    private sealed record RecentProblem(string Text, MonotonicTime End);
 }

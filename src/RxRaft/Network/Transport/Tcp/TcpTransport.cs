@@ -148,6 +148,10 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
+    public string? FindIncompatibility(NodeId node) => peers.Find(node)?.Incompatibility;
+
+    /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public string NormalizeAddress(string address)
     {
         ArgumentNullException.ThrowIfNull(address);

@@ -130,6 +130,7 @@ internal sealed class TimerRunner<TState>(
             var elapsedTime = applied.ElapsedTime + sinceCommand;
             var context = new ApplyContext(applied.FeatureLevel, elapsedTime, node.Log.LastIndex.Next)
             {
+                LibraryLevel = applied.LibraryLevel,
                 Term = node.CurrentTerm,
                 WallClock = new(node.Clock.GetWallClock(applicationTime) * TimeSpan.TicksPerMillisecond, TimeSpan.Zero),
             };

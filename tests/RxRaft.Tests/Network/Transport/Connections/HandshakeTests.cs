@@ -22,8 +22,16 @@ public sealed class HandshakeTests
     [InlineData(9, 1)]
     public void Node_without_a_common_version_is_rejected(uint minVersion, uint maxVersion) =>
         AssertRejected(ConnectionRejectionReason.NoCommonVersion,
-            $"The connecting node supports versions {minVersion} to {maxVersion}, but S1 supports only version 3",
-            hello => (hello.MinVersion, hello.MaxVersion) = (minVersion, maxVersion));
+            $"The connecting node has RxRaft 9.1.0 (protocol versions {minVersion} to {maxVersion}), "
+            + $"but S1 has RxRaft {LibraryRelease.Own} (version 3): upgrade the older one",
+            hello => (hello.MinVersion, hello.MaxVersion, hello.LibraryVersion) = (minVersion, maxVersion, "9.1.0+abc"));
+
+    [Theory]
+    [InlineData("", "0.1.0")]
+    [InlineData("1.0.0-rc.1+abc", "1.0.0-rc.1")]
+    [InlineData("1.0\e[2J", "unknown")]
+    public void Release_of_a_peer_is_safe_to_print(string sent, string expected) =>
+        Assert.Equal(expected, Handshake.GetRelease(new() { MaxVersion = 3, LibraryVersion = sent }));
 
     [Fact]
     public void Node_of_another_cluster_is_rejected_with_the_name_made_safe_for_logs()

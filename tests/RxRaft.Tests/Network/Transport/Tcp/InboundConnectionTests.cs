@@ -55,6 +55,33 @@ public sealed class InboundConnectionTests
             [.. RawClient.EncodeHello(), 2, 0, 0, 0, 0, 0, 0, 0, 20, 0, 0, 0, 0xff, 0xff]);
 
     [Fact]
+    public void Malformed_frame_of_a_newer_peer_is_reported_with_both_releases_for_five_seconds()
+    {
+        var node = StartNode();
+        var hello = RawClient.EncodeHello(sent => sent.LibraryVersion = "9.1.0");
+        network.Connect([.. hello, 2, 0, 0, 0, 0, 0, 0, 0, 20, 0, 0, 0, 0xff, 0xff]);
+
+        network.Run(4_900);
+        var problem = node.Transport.FindIncompatibility(S2);
+        network.Run(200);
+
+        Assert.StartsWith("S1 cannot understand S2 (", problem);
+        Assert.EndsWith($"S2 has RxRaft 9.1.0, and S1 has {LibraryRelease.Own}: run the same release at both", problem);
+        Assert.Null(node.Transport.FindIncompatibility(S2));
+    }
+
+    [Fact]
+    public void Frame_of_an_unknown_kind_is_no_incompatibility()
+    {
+        var node = StartNode();
+        network.Connect([.. RawClient.EncodeHello(), 0, 0, 0, 0, 0, 0, 0, 0, 99, 0, 0, 0]);
+
+        network.RunUntil(() => node.GetEvents<TransportEvent.UnknownMessageSkipped>().Length > 0);
+
+        Assert.Null(node.Transport.FindIncompatibility(S2));
+    }
+
+    [Fact]
     public void Incomplete_frame_times_out() =>
         AssertRejected(ConnectionRejectionReason.TimedOut,
             [.. RawClient.EncodeHello(), 9, 0, 0, 0, 0, 0, 0, 0, 20, 0, 0, 0, 1], after: 1_049);

@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using System.Reactive.Concurrency;
+using System.Text.Json;
+using static RxRaft.Tests.Deployments;
+
+namespace RxRaft.Tests;
+
+/// <summary>A command is applied at the library level of its place in the log: at every node, and in every replay.</summary>
+public sealed class LibraryLevelReplayTests
+{
+    private const int Level = ClusterMetadata.MaxLibraryLevel;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Commands_keep_their_levels_after_a_restart(bool hasSnapshot)
+    {
+        using var cluster = Start(holdsUpgrades: true);
+        Record(cluster);
+        cluster.Await(cluster[cluster.AwaitLeader()].Operators.TryFinishUpgrade());
+        if (hasSnapshot) cluster.Await(cluster[S1].Operators.TryTakeSnapshot());
+        Record(cluster);
+
+        cluster.PowerOff(S1);
+        cluster.Restart(S1);
+
+        Assert.Equal([1, Level], ReadLevels(cluster, S1));
+    }
+
+    [Fact]
+    public void New_member_replays_the_first_command_of_a_new_cluster_at_its_level()
+    {
+        using var cluster = Start(holdsUpgrades: false);
+        Record(cluster);
+
+        cluster.Await(cluster[cluster.AwaitLeader()].Operators.TryAddMember(S4));
+
+        Assert.Equal([Level], ReadLevels(cluster, S4));
+    }
+
+    [Fact]
+    public void Level_is_not_stored_with_a_context() =>
+        Assert.DoesNotContain("Library", JsonSerializer.Serialize(new Levels().CreateContext()), StringComparison.Ordinal);
+
+    private static SimulatedCluster Start(bool holdsUpgrades)
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Levels());
+        options = options with { NewMembers = [S4], Protocol = options.Protocol with { HoldUpgrades = holdsUpgrades } };
+        return new SimulatedCluster(options, new HistoricalScheduler()).Start();
+    }
+
+    private static void Record(SimulatedCluster cluster) =>
+        cluster.Await(cluster.GetClient<ImmutableList<int>>(S1).ProposeAsync(new RecordLevel()));
+
+    private static ImmutableList<int> ReadLevels(SimulatedCluster cluster, NodeId node) =>
+        cluster.Await(cluster.GetClient<ImmutableList<int>>(node).ReadStateAsync());
+
+    [RaftCommand("record-level")]
+    private sealed record RecordLevel : ICommand<ImmutableList<int>, bool>
+    {
+        public (ImmutableList<int>, bool) Apply(ImmutableList<int> levels, ApplyContext context) =>
+            (levels.Add(context.LibraryLevel), true);
+    }
+
+    private sealed class Levels() : RaftStateMachine<ImmutableList<int>>(commandTypes: [typeof(RecordLevel)])
+    {
+        public override ImmutableList<int> InitialState => [];
+    }
+}
