@@ -100,7 +100,7 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    public void Founding_with_a_crash_has_no_violation() => AssertExhaustive(55_169, 19, new()
+    public void Founding_with_a_crash_has_no_violation() => AssertExhaustive(49_083, 19, new()
     {
         StartsBlank = true,
         Bounds = OneElection with { Discoveries = 1, Crashes = 1, InFlight = 2 },
@@ -108,7 +108,7 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    public void Founding_with_a_wiped_disk_has_no_violation() => AssertExhaustive(62_787, 20, new()
+    public void Founding_with_a_wiped_disk_has_no_violation() => AssertExhaustive(75_477, 20, new()
     {
         StartsBlank = true,
         Bounds = OneElection with { Discoveries = 1, Wipes = 1, InFlight = 2 },
@@ -118,7 +118,7 @@ public sealed class ModelCheckerTests
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
-    public void Two_terms_with_a_wiped_disk_have_no_violation() => AssertExhaustive(57_422, 23, new()
+    public void Two_terms_with_a_wiped_disk_have_no_violation() => AssertExhaustive(73_041, 23, new()
     {
         Bounds = TwoTerms with { Wipes = 1, Proposals = 0, InFlight = 2 },
         ModelPreVoteMessages = false,
@@ -127,7 +127,7 @@ public sealed class ModelCheckerTests
 
     [Fact]
     public void Wiped_disk_that_returns_has_no_violation() =>
-        AssertExhaustive(19_825, 18, new() { Bounds = OneElection with { Wipes = 1, Returns = 1, InFlight = 2 } });
+        AssertExhaustive(21_917, 18, new() { Bounds = OneElection with { Wipes = 1, Returns = 1, InFlight = 2 } });
 
     [Fact]
     public void Liveness_check_covers_every_state_but_the_initial_one()

@@ -61,6 +61,7 @@ public sealed class AddressTests
         world.Run(50);
         var hello = new Proto.Hello { MinVersion = 3, MaxVersion = 3, Cluster = World.ClusterName, From = 1, To = 2, ClusterIdentity = 5 };
         hello.Addresses.Add(["new:1", $"{a.Address}"]);
+        hello.LibraryVersion = LibraryRelease.Own;
         world.Check(b.Lines[0].Frames[0].Hello.Equals(hello), "A Hello is truthful");
         var welcome = new Proto.Welcome { Version = 3, PongIntervalMs = (uint)world.Plan.Pong, Address = $"{a.Address}" };
         world.Check(inbound.Frames[0].Welcome.Equals(welcome), "A Welcome is truthful");
