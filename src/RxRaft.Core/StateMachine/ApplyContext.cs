@@ -36,11 +36,14 @@ public readonly record struct ApplyContext
     /// </remarks>
     public DateTimeOffset WallClock { get; init; }
 
-    /// <summary>The version of RxRaft's own rules for the command, from 1. The state machines of its packages change with it.</summary>
-    /// <remarks>It is not stored with a context, whose stored form is that of an application's types.</remarks>
+    /// <summary>Whether RxRaft's own rules of a library level apply to the command. For the state machines of its packages.</summary>
     [Experimental("RXRAFT001")]
+    public bool HasLibraryLevel(int level) => LibraryLevel >= level;
+
+    /// <summary>The library level of the command, from 1.</summary>
+    /// <remarks>An application may store the text or the members of a context, so neither must depend on it.</remarks>
     [JsonIgnore]
-    public int LibraryLevel { get => field + 1; init => field = value - 1; }
+    internal int LibraryLevel { get => field + 1; init => field = value - 1; }
 
     /// <summary>Whether a leader only tries the command of a timer, to find the next one. The outcome is thrown away.</summary>
     internal bool IsLookahead { get; init; }

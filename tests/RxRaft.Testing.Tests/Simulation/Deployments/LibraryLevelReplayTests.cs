@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Reactive.Concurrency;
-using System.Text.Json;
 using static RxRaft.Tests.Deployments;
 
 namespace RxRaft.Tests;
@@ -39,8 +38,9 @@ public sealed class LibraryLevelReplayTests
     }
 
     [Fact]
-    public void Level_is_not_stored_with_a_context() =>
-        Assert.DoesNotContain("Library", JsonSerializer.Serialize(new Levels().CreateContext()), StringComparison.Ordinal);
+    public void Text_of_a_context_does_not_show_the_level_because_an_application_may_store_it() => Assert.Matches(
+        "^ApplyContext { FeatureLevel = 1, ElapsedTime = 00:00:00, Index = #1, Term = T1, WallClock = [^=]* }$",
+        new Levels().CreateContext().ToString());
 
     private static SimulatedCluster Start(bool holdsUpgrades)
     {
@@ -59,7 +59,7 @@ public sealed class LibraryLevelReplayTests
     private sealed record RecordLevel : ICommand<ImmutableList<int>, bool>
     {
         public (ImmutableList<int>, bool) Apply(ImmutableList<int> levels, ApplyContext context) =>
-            (levels.Add(context.LibraryLevel), true);
+            (levels.Add(context.HasLibraryLevel(Level) ? Level : 1), true);
     }
 
     private sealed class Levels() : RaftStateMachine<ImmutableList<int>>(commandTypes: [typeof(RecordLevel)])
