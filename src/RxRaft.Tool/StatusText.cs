@@ -38,6 +38,16 @@ internal static class StatusText
     public static string DescribeLeader(ClusterStatus status) =>
         status.Leader is { } leader ? $"S{leader} leads in term {status.Term}" : $"no leader in term {status.Term}";
 
+    /// <summary>Names the members' releases of RxRaft; null if they have the same one.</summary>
+    /// <remarks>A leader of 0.1.0 does not notice that other members support a higher library level.</remarks>
+    public static string? DescribeMixedReleases(ClusterStatus status)
+    {
+        var nodes = status.Members.Select(member => member.Node).OfType<NodeReport>();
+        var releases = nodes.GroupBy(node => node.Version.Split('+')[0], node => node.Id).ToList();
+        var places = releases.Select(release => $"RxRaft {release.Key} runs at {FormatNodes(release)}");
+        return releases.Count > 1 ? $"{string.Join(", and ", places)}. Deploy the same release to all members, and try again" : null;
+    }
+
     /// <summary>Returns a line for each node that needs attention.</summary>
     public static IEnumerable<string> FindProblems(ClusterStatus status) => status.Members
         .Select(member => (member.Id, Problem: FindProblem(member, status.Node.Id)))

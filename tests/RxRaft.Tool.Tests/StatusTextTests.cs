@@ -43,6 +43,33 @@ public sealed class StatusTextTests
         Assert.Matches("S2 +- +slow .*\nS3 +- +unreachable .*\nS2: runs, but is too slow.*\nS3: does not answer S1$", text);
     }
 
+    [Theory]
+    [InlineData("0.2.0+other", null)]
+    [InlineData("0.1.0", "RxRaft 0.2.0 runs at S1, and RxRaft 0.1.0 runs at S2. Deploy the same release to all members, and try again")]
+    public void Members_with_different_releases_are_named(string second, string? expected)
+    {
+        MemberStatus[] members = [CreateWithVersion(1, "0.2.0+abc"), CreateWithVersion(2, second)];
+
+        var text = StatusText.DescribeMixedReleases(new()
+        {
+            Cluster = "flags",
+            Leader = 2,
+            Term = 1,
+            FeatureLevel = 1,
+            LibraryLevel = 1,
+            Node = members[0].Node!,
+            Members = members,
+        });
+
+        Assert.Equal(expected, text);
+
+        static MemberStatus CreateWithVersion(ulong id, string version)
+        {
+            var member = CreateMember(id, snapshotLevel: 1);
+            return member with { Node = member.Node! with { Version = version } };
+        }
+    }
+
     private static MemberStatus CreateMember(ulong id, int snapshotLevel) => new()
     {
         Id = id,

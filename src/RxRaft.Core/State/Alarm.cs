@@ -35,7 +35,7 @@ public sealed record AlarmKind(string Name)
     /// <remarks>
     /// Correct <c>Peers</c>, or mount the right disk. If the data is lost, start the node with an empty directory and run <c>rxraft
     /// replace</c>. If there are two clusters, first find out which one has your data: it may be that of the rejected node. If
-    /// the message names two versions, upgrade RxRaft at this node.
+    /// the message names the library level, upgrade RxRaft at this node.
     /// </remarks>
     public static readonly AlarmKind IdentityRejected = new(nameof(IdentityRejected));
 

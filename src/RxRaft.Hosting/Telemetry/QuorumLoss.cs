@@ -17,7 +17,7 @@ internal static class QuorumLoss
 
         var missing = state.GetOtherVoters().Filter(voter => !answered.Contains(voter))
             .Map(voter => Identification.WasRejectedRecently(state, voter)
-                ? $"{voter} has answered with a wiped or replaced disk"
+                ? $"{voter} has answered with another disk or an old RxRaft"
                 : $"{voter} does not answer");
         return $"{state.Self} has no quorum: {string.Join(", ", missing)}. Start these nodes with their data, and check the network. "
             + "Only if their data is permanently lost, stop all nodes and run 'rxraft recover' on the directory of a survivor";

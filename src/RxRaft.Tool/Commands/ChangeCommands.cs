@@ -88,11 +88,14 @@ internal static class ChangeCommands
             });
 
     public static Command CreateFinishUpgrade() =>
-        new Command("finish-upgrade", "Activate the held feature levels and state machines. The previous release cannot run after that.")
+        new Command("finish-upgrade", "Activate the held levels and state machines. The previous release cannot run after that.")
             .WithChange(async (_, client, output, cancellationToken) =>
             {
                 var change = client.ChangeAsync(HttpMethod.Put, "upgrade", body: null, cancellationToken);
                 var status = await ShowWaitAsync(change, "Upgrading", output);
+                if (StatusText.DescribeMixedReleases(status) is { } releases)
+                    throw new ToolException(ExitCode.Refused, $"The upgrade is not finished: {releases}");
+
                 output.Print(status, ["All levels and state machines of this release are active.", .. StatusText.Format(status)]);
             });
 

@@ -111,7 +111,7 @@ public sealed class DisasterRecoveryTests
         await hosts.Stop(S1, S2, S3);
         await hosts.Wipe(S1, S3);
         await hosts.Start(S1, S2);
-        await hosts.WaitForWarning(S2, "S1 has answered with a wiped or replaced disk, S3 does not answer");
+        await hosts.WaitForWarning(S2, "S1 has answered with another disk or an old RxRaft, S3 does not answer");
         Assert.Contains("'rxraft recover'", await hosts.DescribeReadiness(S2));
         Assert.Equal(LogIndex.Zero, hosts[S2].Node.State.CommitIndex);        // the acknowledged write looks uncommitted
         await hosts.Stop(S1, S2);

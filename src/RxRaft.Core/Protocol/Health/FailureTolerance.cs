@@ -59,7 +59,8 @@ internal sealed record FailureTolerance(
 
         var advice = Problems.Exists((voter, problem) => problem == VoterProblem.Silent && !Running.Contains(voter))
                 ? ". Start a silent voter or, if it is gone for good, run 'rxraft remove': taking it out of Peers does not remove it"
-            : Problems.Values.Exists(problem => problem == VoterProblem.Rejected) ? ". Run 'rxraft replace' for a voter with another disk"
+            : Problems.Values.Exists(problem => problem == VoterProblem.Rejected)
+                ? ". If its alarm names the library level, upgrade RxRaft there. Run 'rxraft replace' for a voter with another disk"
             : "";
         return TextFormat.Invariant($"{summary}, although its size allows {Max}: {DescribeProblems(Problems)}{advice}");
     }
@@ -91,7 +92,7 @@ internal sealed record FailureTolerance(
     private string Describe(NodeId voter, VoterProblem problem) => problem switch
     {
         VoterProblem.Silent => "does not answer",
-        VoterProblem.Rejected => "is rejected, usually for a wiped or replaced disk",
+        VoterProblem.Rejected => "is rejected, for another disk or an old RxRaft",
         VoterProblem.Behind => "is behind",
         VoterProblem.Stalled => "is stalled or stopping",
         VoterProblem.ShortOfSpace => "is short of disk space, or its log is full",
