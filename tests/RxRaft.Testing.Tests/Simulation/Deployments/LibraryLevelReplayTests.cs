@@ -17,13 +17,14 @@ public sealed class LibraryLevelReplayTests
         using var cluster = Start(holdsUpgrades: true);
         Record(cluster);
         cluster.Await(cluster[cluster.AwaitLeader()].Operators.TryFinishUpgrade());
+        Record(cluster);
         if (hasSnapshot) cluster.Await(cluster[S1].Operators.TryTakeSnapshot());
         Record(cluster);
 
         cluster.PowerOff(S1);
         cluster.Restart(S1);
 
-        Assert.Equal([1, Level], ReadLevels(cluster, S1));
+        Assert.Equal([1, Level, Level], ReadLevels(cluster, S1));
     }
 
     [Fact]
