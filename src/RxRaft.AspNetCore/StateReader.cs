@@ -185,6 +185,8 @@ internal sealed class StateReader<TState>(StateMachineNode<TState> node) : State
         public override QueryCall Serialize(QuerySerializers serializers) => call;
 
         public override object? ReadResult(ReadOnlyMemory<byte> bytes, QuerySerializers serializers) =>
-            StoredText.TryParse(bytes.Span, out var json) ? json : new JsonObject { ["base64"] = Convert.ToBase64String(bytes.Span) };
+            StoredText.TryParse(call.Definition!.ToPlainResult(bytes, serializers).Span, out var json)
+                ? json
+                : new JsonObject { ["base64"] = Convert.ToBase64String(bytes.Span) };
     }
 }

@@ -130,8 +130,8 @@ internal sealed class CallGraph
 
     private static bool IsNotStored(ISymbol member) => member.ContainingType.GetMembers().OfType<IFieldSymbol>()
         .Where(field => member.IsSame(field.AssociatedSymbol)).Append(member).SelectMany(declaration => declaration.GetAttributes())
-        .Any(mark => mark.AttributeClass?.Name is "JsonIgnoreAttribute" or "IgnoreDataMemberAttribute" or "NonSerializedAttribute"
-            && mark.NamedArguments.IsEmpty);
+        .Any(mark => mark.NamedArguments.IsEmpty && mark.AttributeClass?.Name
+            is "RaftCacheAttribute" or "JsonIgnoreAttribute" or "IgnoreDataMemberAttribute" or "NonSerializedAttribute");
 
     /// <summary>Returns the methods that an operation calls or makes a delegate of, each with the declared type of its object.</summary>
     private static IEnumerable<(IMethodSymbol? Method, ITypeSymbol? Receiver)> FindMethods(IOperation operation)

@@ -60,7 +60,7 @@ internal static class DataCommands
     {
         try
         {
-            using var json = JsonDocument.Parse(bytes);
+            using var json = JsonDocument.Parse(bytes, new() { MaxDepth = StoredText.Readable.MaxDepth });
             output.PrintJson(json);
         }
         catch (JsonException)

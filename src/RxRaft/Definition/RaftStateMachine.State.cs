@@ -13,8 +13,8 @@ namespace RxRaft;
 /// <remarks>
 /// <para>
 /// §2.1. Every node applies the same commands in the same order and must reach the same state. So all members must depend only
-/// on their arguments: not on the clock, on random numbers, or on the enumeration order of a hash table. Services use the state machine
-/// through an <see cref="IRaftClient{TState}"/>.
+/// on their arguments: not on the clock, on random numbers, or on the enumeration order of a hash table. A node runs commands, migrations,
+/// timers and queries under the invariant culture. Services use the state machine through an <see cref="IRaftClient{TState}"/>.
 /// </para>
 /// <para>
 /// If <c>Apply</c> throws, the state stays as it was, and the client gets a <see cref="CommandFailedException"/>. So exceptions must be
@@ -24,8 +24,8 @@ namespace RxRaft;
 /// <para>
 /// All values are JSON, unless you override <see cref="CreateSerializer"/>. <see cref="SystemTextJsonSerializer{T}"/> supports tuples and
 /// the types of LanguageExt. A node does not start if the declarations show that a member would be lost, or be sorted by a culture; the
-/// error names it. A command that cannot be read back is not proposed. A snapshot whose state is read back differently is discarded with
-/// an alarm. So is a snapshot whose state depends on a culture or time zone, or cannot be written, for example with a <c>NaN</c>.
+/// error names it. A command that would be read back as another one is not proposed. A snapshot whose state is read back differently is
+/// discarded with an alarm. So is one whose state is sorted by a culture, or cannot be written, for example with a <c>NaN</c>.
 /// </para>
 /// </remarks>
 public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine<TState>, ICommandApplier<TState>
@@ -172,8 +172,9 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// <remarks>
     /// <para>
     /// Objects are compared by their fields, also private ones; collections by their class, comparer and items, hash collections in
-    /// any order. The result is also searched for parts that depend on a culture or time zone.
-    /// Members with <c>JsonIgnore</c>, <c>IgnoreDataMember</c> or <c>NonSerialized</c> are left out, as are delegates and <c>Lazy</c>.
+    /// any order. The result is also searched for parts that depend on a culture.
+    /// Members with <see cref="RaftCacheAttribute"/> are left out, as are delegates and <c>Lazy</c>. So are those with <c>JsonIgnore</c>,
+    /// <c>IgnoreDataMember</c> or <c>NonSerialized</c>, unless a constructor or an accessor can set them.
     /// Implement this method if equal states can still differ, as caches and the shapes of balanced trees do.
     /// </para>
     /// <para>
@@ -192,7 +193,17 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     public virtual IEnumerable<StateTable> Describe(TState state, DateTimeOffset now) => [];
 
     (TState State, RaftResult Result) IStateMachine<TState, ICommand<TState>, RaftResult>.Apply(
-        TState state, ICommand<TState> command, ApplyContext context) => Apply(state, command, context);
+        TState state, ICommand<TState> command, ApplyContext context)
+    {
+        using var culture = InvariantScope.EnterAt(context.LibraryLevel);
+        return Apply(state, command, context);
+    }
+
+    RaftTimer<TState>? IStateMachine<TState>.GetNextTimer(TState state)
+    {
+        using var culture = InvariantScope.Enter();
+        return GetNextTimer(state);
+    }
 
     CommandLevels IStateMachine<TState>.GetLevels(ICommand<TState> command, ReadOnlySpan<byte> bytes) => GetLevels(command, bytes);
 

@@ -134,9 +134,8 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
 
     public override T Accept<T>(IStateMachineNodeVisitor<T> visitor) => visitor.Visit(this);
 
-    private LocalChannel<TState> CreateChannel(ClientRequests requests) => new(
-        Runtime.View, requests, Runtime.Options.IsDeterminismChecked ? new VerifiedCommands<TState>(Definition) : Definition,
-        () => ElapsedTime, () => KeyCapacity, Shortages, MachineName);
+    private LocalChannel<TState> CreateChannel(ClientRequests requests) =>
+        new(Runtime.View, requests, Definition, () => ElapsedTime, () => KeyCapacity, Shortages, MachineName);
 
     private EntryApplier<TState> CreateApplier(NodeStateMachines machines)
     {

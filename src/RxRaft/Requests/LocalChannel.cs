@@ -21,7 +21,8 @@ internal sealed class LocalChannel<TState>(
 
     public PreparedCommand Prepare(ICommand<TState> command, string? idempotencyKey)
     {
-        var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue);
+        var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue)
+            .AllowLevel1(stateMachine.CommandSerializer, node.State);
 
         // RxRaft's own commands are essential. An item of an outbox that could not be marked as done would be sent again.
         if (requests == requests.Internal || (EssentialScope.IsActive && StateQuota.HasReserve(node.State)))
@@ -44,13 +45,17 @@ internal sealed class LocalChannel<TState>(
         if (gate.TryEnd(command, command.Prepared.IsEssential, command.Prepared.Key?.Text, requests)) return;
 
         if (command.Session is null) command.OnOutcome(new RequestOutcome<RaftResult>.NotLeader(None));
-        else if (command.Prepared.FindLevelProblem(node.State, machineName) is null) Submit(command);
-        else CheckLevelAndSubmit(command);
+        else if (command.Prepared.NeedsCurrentLevels(node.State, machineName)) CheckLevelAndSubmit(command);
+        else Submit(command);
     }
 
-    private void Submit(ClientCommand<RaftResult> command) => requests.Propose(command, command.Prepared.Key is var (text, callStart)
-        ? PreparedCommand.CreateKey(text, node.State.Options, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)
-        : null);
+    private void Submit(ClientCommand<RaftResult> command)
+    {
+        IdempotencyKey? key = command.Prepared.Key is var (text, callStart)
+            ? PreparedCommand.CreateKey(text, node.State.Options, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)
+            : null;
+        requests.Propose(command, command.Prepared.GetBytes(node.State), key);
+    }
 
     /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>
     private void CheckLevelAndSubmit(ClientCommand<RaftResult> command) =>

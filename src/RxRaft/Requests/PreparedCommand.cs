@@ -19,6 +19,12 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>Whether it passes the <see cref="ShortageGate{TResult}"/>. Only a node sets this, never a remote client.</summary>
     public bool IsEssential { get; init; }
 
+    /// <summary>
+    /// The command in <see cref="JsonForm.Plain"/>, for the nodes of library level 1. Null if they can read <see cref="Bytes"/>, or if the
+    /// level is known to be higher. Empty if the command is too deep for them.
+    /// </summary>
+    public byte[]? Level1Bytes { get; init; }
+
     /// <summary>Serializes a command into the memory of a queue, but does not add it to that queue.</summary>
     /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
     /// <param name="source">The bytes from which this node has read the command, if any. They must never change.</param>
@@ -57,12 +63,36 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>Returns the <see cref="IdempotencyKey.Hash"/> of a caller's key.</summary>
     public static UInt128 Hash(string text) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
-    /// <summary>Says why the cluster cannot take the command at its committed level; null if it can.</summary>
+    /// <summary>Adds <see cref="Level1Bytes"/> if the cluster may need them.</summary>
+    public PreparedCommand AllowLevel1<T>(ISerializer<T> serializer, NodeState state)
+    {
+        if (!IsAtLevel1(state)) return this;
+        if (serializer.IsTooDeepForLevel1(Bytes)) return this with { Level1Bytes = [] };
+
+        var plain = serializer.ToPlain(Bytes);
+        return plain.Equals(Bytes) ? this : this with { Level1Bytes = plain.ToArray() };
+    }
+
+    /// <summary>Returns the bytes for the log, unless <see cref="FindLevelProblem"/> finds one.</summary>
+    public ReadOnlyMemory<byte> GetBytes(NodeState state) => NeedsLevel1Bytes(state) ? Level1Bytes : Bytes;
+
+    /// <summary>Returns whether the command is refused or changed at the known levels. A node that has just started knows none.</summary>
+    public bool NeedsCurrentLevels(NodeState state, string machineName) =>
+        NeedsLevel1Bytes(state) || FindLevelProblem(state, machineName) is not null;
+
+    /// <summary>Says why the cluster cannot take the command at its committed levels; null if it can.</summary>
     public string? FindLevelProblem(NodeState state, string machineName) =>
-        FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.GetFeatureLevel(machineName)
+        Level1Bytes is [] && IsAtLevel1(state)
+            ? TextFormat.Invariant($"the command is nested more than {ValueDepth.AtLevel1} levels deep, ")
+                + $"so it needs {LibraryLevels.Describe(LibraryLevels.First + 1)}: upgrade all nodes"
+        : FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.GetFeatureLevel(machineName)
             ? UpgradeText.DescribeInactiveLevel(state, FeatureLevel, machineName)
         : Removed is null ? null
         : new CommandLevels(FeatureLevel, Removed).FindRemoval(state.CommittedMetadata.GetFeatureLevel(machineName));
+
+    private static bool IsAtLevel1(NodeState state) => state.CommittedMetadata.LibraryLevel <= LibraryLevels.First;
+
+    private bool NeedsLevel1Bytes(NodeState state) => Level1Bytes is not null && IsAtLevel1(state);
 
     /// <exception cref="ArgumentException">The serializer has thrown the inner exception.</exception>
     private static ReadOnlyMemory<byte> Serialize<T>(ISerializer<T> serializer, T command, RequestQueue queue, ReadOnlyMemory<byte> source)

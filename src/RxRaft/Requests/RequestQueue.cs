@@ -51,14 +51,15 @@ internal sealed class RequestQueue(Limits? limits = null)
     public ReadOnlyMemory<byte> Keep(ReadOnlyMemory<byte> command) => command.Length <= MaxPackedBytes ? Store(command.Span) : command;
 
     /// <summary>Numbers a new command, registers it as pending, and adds it. In one lock, to keep the numbers in order.</summary>
-    /// <param name="command">A command with a session, and with bytes from <see cref="Store"/>.</param>
+    /// <param name="command">A command with a session.</param>
+    /// <param name="bytes">Its bytes, usually from <see cref="Store"/>.</param>
     /// <param name="key">Null if the command has none.</param>
     /// <param name="pending">Gets the command.</param>
     /// <returns>False if an earlier attempt is still pending. Then nothing was added.</returns>
-    public bool TryAdd<TResult>(ClientCommand<TResult> command, IdempotencyKey? key, PendingRequests pending)
+    public bool TryAdd<TResult>(ClientCommand<TResult> command, ReadOnlyMemory<byte> bytes, IdempotencyKey? key, PendingRequests pending)
     {
         // Another thread may continue with the command as soon as it is pending.
-        var (session, bytes) = (command.Session!, command.Prepared.Bytes);
+        var session = command.Session!;
         RequestId request;
         lock (gate)
         {

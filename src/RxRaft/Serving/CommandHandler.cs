@@ -1,5 +1,6 @@
 using System.Threading;
 using System.Threading.Tasks;
+using Google.Protobuf;
 using RxRaft.Wire;
 using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 
@@ -11,8 +12,12 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
     private readonly CommandAdmission<TState>? admit = node.Definition.Admit;
 
     /// <summary>One delegate for all commands.</summary>
-    private Func<RequestOutcome<RaftResult>, Reply> CreateReply =>
-        field ??= outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : machine.CreateFailure(outcome);
+    private Func<RequestOutcome<RaftResult>, Reply> CreateExactReply => field ??= outcome => CreateReply(outcome, isExact: true);
+
+    /// <inheritdoc cref="CreateExactReply"/>
+    private Func<RequestOutcome<RaftResult>, Reply> CreatePlainReply => field ??= outcome => CreateReply(outcome, isExact: false);
+
+    private RoundTripCheck RoundTrips => field ??= new(node.StateMachine.Contract);
 
     /// <inheritdoc cref="IRequestHandler.EnqueueAsync"/>
     public Task EnqueueAsync(Command command, RequestScope scope, ReplyTarget target, CancellationToken cancellationToken)
@@ -24,17 +29,18 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
             return Task.CompletedTask;
         }
 
+        var createReply = scope.Client.ReadsExactJson ? CreateExactReply : CreatePlainReply;
         if (command.Session is null)
         {
-            AnswerFromKey(command.Key.Text, target, cancellationToken);
+            AnswerFromKey(command.Key.Text, target, createReply, cancellationToken);
             return Task.CompletedTask;
         }
 
         var prepared = (PreparedCommand)accepted;
-        if (!IsOwn(command.Session) || prepared.FindLevelProblem(node.State, node.MachineName) is not null)
-            return CheckAgainAndEnqueueAsync(command, prepared, target, cancellationToken);
+        if (!IsOwn(command.Session) || prepared.NeedsCurrentLevels(node.State, node.MachineName))
+            return CheckAgainAndEnqueueAsync(command, prepared, target, createReply, cancellationToken);
 
-        Enqueue(command, prepared, target, cancellationToken);
+        Enqueue(command, prepared, target, createReply, cancellationToken);
         return Task.CompletedTask;
     }
 
@@ -106,7 +112,10 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
 
         try
         {
-            var value = Read(command.Command_.Memory, scope.Client) ?? throw new FormatException("It is null");
+            var bytes = (command.ExactCommand.IsEmpty ? command.Command_ : command.ExactCommand).Memory;
+            var value = Read(bytes, scope.Client) ?? throw new FormatException("It is null");
+            if (FindErasedMember(value, scope.Client) is { } erased) return new Rejected(RejectionCause.ClientTooOld, erased);
+
             if (admit?.Invoke(value, scope.Access) is { } admitted)
             {
                 if (admitted.IsLeft) return (Rejected)admitted;
@@ -114,7 +123,8 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
                 value = (ICommand<TState>)admitted.Case;
             }
 
-            var prepared = PreparedCommand.Create(node.StateMachine, value, machine.Requests.Queue, source: command.Command_.Memory);
+            var prepared = PreparedCommand.Create(node.StateMachine, value, machine.Requests.Queue, source: bytes)
+                .AllowLevel1(node.StateMachine.CommandSerializer, node.State);
             return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
         }
         catch (Exception failure) when (failure.GetBaseException() is OutOfMemoryException)
@@ -134,6 +144,12 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
             ? node.StateMachine.CommandSerializer.Deserialize(bytes)
             : node.StateMachine.CommandSerializer.ReadRequest(bytes);
 
+    /// <remarks>A client that leaves its levels 0 is not checked.</remarks>
+    private string? FindErasedMember(ICommand<TState> command, ClientVersion client) =>
+        client.MaxFeatureLevel > 0 && client.MaxFeatureLevel < machine.FeatureLevel
+            ? RoundTrips.FindProblem(node.StateMachine.Commands[command.GetType()].Name, client.MaxFeatureLevel, machine.FeatureLevel)
+            : null;
+
     /// <summary>Whether a session can be one of this state machine. Its id decides which state machine gets a command.</summary>
     private bool IsOwn(Session session)
     {
@@ -144,7 +160,8 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
 
     /// <summary>Checks after a linearizable read, because this node may not know the cluster's identity or feature level yet.</summary>
     private async Task CheckAgainAndEnqueueAsync(
-        Command command, PreparedCommand prepared, ReplyTarget target, CancellationToken cancellationToken)
+        Command command, PreparedCommand prepared, ReplyTarget target, Func<RequestOutcome<RaftResult>, Reply> createReply,
+        CancellationToken cancellationToken)
     {
         var read = await machine.TryReadAsync(cancellationToken).ContinueInline();
         if (read is RequestOutcome<bool>.Unknown) target.Send(() => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" });
@@ -152,11 +169,13 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         else if (!IsOwn(command.Session)) target.Send(() => new() { SessionExpired = new() });
         else if (prepared.FindLevelProblem(node.State, node.MachineName) is { } reason)
             target.Reject(new(RejectionCause.UnsupportedFeatureLevel, reason));
-        else Enqueue(command, prepared, target, cancellationToken);
+        else Enqueue(command, prepared, target, createReply, cancellationToken);
         machine.Requests.ProcessQueue();
     }
 
-    private void Enqueue(Command command, PreparedCommand prepared, ReplyTarget target, CancellationToken cancellationToken)
+    private void Enqueue(
+        Command command, PreparedCommand prepared, ReplyTarget target, Func<RequestOutcome<RaftResult>, Reply> createReply,
+        CancellationToken cancellationToken)
     {
         if (prepared.FeatureLevel > node.StateMachine.MaxFeatureLevel)
         {
@@ -168,7 +187,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         IdempotencyKey? key = command.Key is { } sent
             ? PreparedCommand.CreateKey(sent.Text, node.State.Options, node.KeyCapacity, new(sent.KnownTime), new(sent.CallAge))
             : null;
-        var attempt = new RemoteCommand<RaftResult>(request, target, CreateReply)
+        var attempt = new RemoteCommand<RaftResult>(request, target, createReply)
         {
             Deadline = machine.Requests.CreateDeadline(),
             CancellationToken = cancellationToken,
@@ -177,13 +196,15 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         if (node.Telemetry is { MeasuresProposals: true } telemetry) _ = telemetry.MeasureProposalAttempt(attempt.ObserveAttempt);
         if (node.Shortages.TryEnd(attempt, prepared.IsEssential, command.Key?.Text, machine.Requests)) return;
 
-        machine.Requests.Enqueue(attempt, new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key });
+        var payload = new Payload.Command(request, command.FirstUnanswered, prepared.GetBytes(node.State)) { Key = key };
+        machine.Requests.Enqueue(attempt, payload);
     }
 
     /// <summary>Serves a client that could open no session because of a shortage.</summary>
-    private void AnswerFromKey(string key, ReplyTarget target, CancellationToken cancellationToken)
+    private void AnswerFromKey(
+        string key, ReplyTarget target, Func<RequestOutcome<RaftResult>, Reply> createReply, CancellationToken cancellationToken)
     {
-        var attempt = new RemoteCommand<RaftResult>(request: default, target, CreateReply)
+        var attempt = new RemoteCommand<RaftResult>(request: default, target, createReply)
         {
             Deadline = machine.Requests.CreateDeadline(),
             CancellationToken = cancellationToken,
@@ -192,11 +213,15 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
             target.Send(() => new() { Retry = $"{node.Id} has room for a session: open one first" });
     }
 
-    private Reply CreateResult(RaftResult result)
+    private Reply CreateReply(RequestOutcome<RaftResult> outcome, bool isExact)
     {
+        if (!outcome.HasResult) return machine.CreateFailure(outcome);
+
         try
         {
-            return machine.CreateValue(LogIndex.Zero, node.StateMachine.ResultSerializer.SerializeForFrame(result, machine.MaxFrameBytes));
+            var serializer = node.StateMachine.ResultSerializer;
+            var bytes = serializer.SerializeForFrame(outcome.GetResult(), machine.MaxFrameBytes);
+            return machine.CreateValue(LogIndex.Zero, isExact ? bytes : UnsafeByteOperations.UnsafeWrap(serializer.ToPlain(bytes.Memory)));
         }
         catch (Exception failure)
         {

@@ -24,7 +24,7 @@ internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder S
 
 /// <summary>What all subscriptions of a node share.</summary>
 internal sealed record FeedSource<TState>(
-    NodeFeed<TState> Feed, ISerializer<TState> StateSerializer, ChangeEncoder<RaftResult> Encoder, int MaxFrameBytes);
+    NodeFeed<TState> Feed, IStateMachine<TState> StateMachine, ChangeEncoder<RaftResult> Encoder, int MaxFrameBytes);
 
 /// <inheritdoc cref="IFeedSender"/>
 /// <remarks>
@@ -65,6 +65,9 @@ internal sealed class FeedSender<TState> : IFeedSender
         lastSentAt = output.Loop.Time;
         reader = new(source.Feed, request.After?.ToFeedPosition(), filter, output.Share);
     }
+
+    /// <summary>Whether the client reads only <see cref="JsonForm.Plain"/>.</summary>
+    public bool SendsPlainJson { get; init; }
 
     public void Grant(uint messages)
     {
@@ -142,6 +145,7 @@ internal sealed class FeedSender<TState> : IFeedSender
             if (reader.PeekCommand() is var (appliedAt, applied))
             {
                 var record = source.Encoder.Encode(appliedAt, applied);
+                if (SendsPlainJson) record = ToPlain(record);
                 if (records.Length > 0 && records.Length + record.Length > MaxMessageBytes) break;
                 record.Write(records);
             }
@@ -157,6 +161,12 @@ internal sealed class FeedSender<TState> : IFeedSender
         return null;
     }
 
+    private ChangeRecord ToPlain(ChangeRecord record) => record with
+    {
+        Command = source.StateMachine.CommandSerializer.ToPlain(record.Command),
+        Result = record.IsResultLost ? record.Result : source.StateMachine.ResultSerializer.ToPlain(record.Result),
+    };
+
     private int EncodeState(FeedItem<TState>.Reset reset)
     {
         if (isDisposed) return 0;
@@ -164,7 +174,7 @@ internal sealed class FeedSender<TState> : IFeedSender
         try
         {
             var buffer = new ArrayBufferWriter<byte>();
-            source.StateSerializer.Serialize(reader.SelectState(reset.State), buffer);
+            source.StateMachine.StateSerializer.Serialize(reader.SelectState(reset.State), buffer);
             message = new() { Position = reset.Position.ToWire(), Reset = (int)reset.Cause };
             unsent = buffer.WrittenMemory;
             stateBytes = buffer.Capacity;

@@ -14,7 +14,7 @@ namespace RxRaft;
 internal sealed class QueryHandler<TState>(StateMachineNode<TState> node, ServedMachine<TState> machine)
 {
     private readonly FeedSource<TState> feed = new(
-        node.Feed, node.StateMachine.StateSerializer,
+        node.Feed, node.StateMachine,
         new(node.StateMachine.ResultSerializer, machine.MaxFrameBytes, node.State.Options.Limits.FeedLimit), machine.MaxFrameBytes);
 
     private RaftQuery<TState, TState> WholeState =>
@@ -60,7 +60,10 @@ internal sealed class QueryHandler<TState>(StateMachineNode<TState> node, Served
         {
             try
             {
-                return new FeedSender<TState>(feed, output, request, filter, () => machine.FindRejection(client));
+                return new FeedSender<TState>(feed, output, request, filter, () => machine.FindRejection(client))
+                {
+                    SendsPlainJson = !client.ReadsExactJson,
+                };
             }
             catch (RaftRequestException failure) when (failure.Rejection is { } noRoom)
             {
@@ -97,19 +100,20 @@ internal sealed class QueryHandler<TState>(StateMachineNode<TState> node, Served
         if (machine.FindTooOld(client) is { } tooOld) return tooOld;
 
         var calls = GetCalls(query);
-        var writers = new List<(string, Action<object?, IBufferWriter<byte>>)>(calls.Length);
+        var writers = new List<(RaftQuery, Action<object?, IBufferWriter<byte>>)>(calls.Length);
         foreach (var call in calls)
         {
             var bound = IsWholeState(query) ? WholeState.BindWriter(default, node.Queries.Serializers) : node.Queries.BindQuery(call);
             if (bound.Case is not Action<object?, IBufferWriter<byte>> write) return (Rejected)bound;
 
-            writers.Add((call.Name, write));
+            writers.Add((IsWholeState(query) ? WholeState : (RaftQuery)node.Queries.Find(call), write));
         }
 
         return new Func<Reply>(() => ReadLatest(writers, isView: query.View is not null, client));
     }
 
-    private Reply ReadLatest(List<(string Name, Action<object?, IBufferWriter<byte>> Write)> queries, bool isView, ClientVersion client)
+    private Reply ReadLatest(
+        List<(RaftQuery Query, Action<object?, IBufferWriter<byte>> Write)> queries, bool isView, ClientVersion client)
     {
         if (node.TrustedState is not var (index, state))
             return new() { Retry = $"{node.Id} has applied nothing since its start, or its state has not passed a check" };
@@ -122,11 +126,12 @@ internal sealed class QueryHandler<TState>(StateMachineNode<TState> node, Served
             {
                 var buffer = SerializationBuffer.Rent(machine.MaxFrameBytes);
                 queries[position].Write(state, buffer);
-                if (!reply.TryAdd(position, buffer.Complete(), machine.MaxFrameBytes)) return RefuseLargeView();
+                var result = machine.AdaptResult(queries[position].Query, buffer.Complete(), client);
+                if (!reply.TryAdd(position, result, machine.MaxFrameBytes)) return RefuseLargeView();
             }
             catch (Exception failure)
             {
-                return machine.CreateQueryFailure(queries[position].Name, failure);
+                return machine.CreateQueryFailure(queries[position].Query.Name, failure);
             }
         }
 

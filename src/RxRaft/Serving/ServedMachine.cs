@@ -16,7 +16,7 @@ internal sealed class ServedMachine<TState>(StateMachineNode<TState> node, int m
     public ulong ClusterIdentity => node.State.Configuration.Metadata.Identity.Value;
 
     /// <remarks>A state machine that is not active has its initial state, which is one of its lowest level.</remarks>
-    private int FeatureLevel =>
+    public int FeatureLevel =>
         node.State.CommittedMetadata.GetFeatureLevel(node.MachineName) is > 0 and var level ? level : node.StateMachine.MinFeatureLevel;
 
     public Rejected? FindRejection(ClientVersion client) => FindTooOld(client) ?? FindTooNew(client);
@@ -30,6 +30,10 @@ internal sealed class ServedMachine<TState>(StateMachineNode<TState> node, int m
         return new(RejectionCause.ClientTooOld, TextFormat.Invariant(
             $"the client has MaxFeatureLevel {client.MaxFeatureLevel}, but needs {Math.Min(required, FeatureLevel)}: upgrade it"));
     }
+
+    /// <summary>Returns the serialized result of a query in the form that a client reads.</summary>
+    public ReadOnlyMemory<byte> AdaptResult(RaftQuery query, ReadOnlyMemory<byte> result, ClientVersion client) =>
+        client.ReadsExactJson ? result : query.ToPlainResult(result, node.Queries.Serializers);
 
     public Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
         Requests.Confirm(Requests.CreateDeadline(), cancellationToken);

@@ -126,7 +126,7 @@ internal sealed class ValueSender<TState>(
 
     private bool TryAdd(ResultsReply reply, int position, QueryValue value)
     {
-        var bytes = value.GetBytes();
+        var bytes = machine.AdaptResult(queries[position].Query, value.GetBytes(), client);
         SerializationBuffer.RequireFit(bytes.Length, machine.MaxFrameBytes);
         return reply.TryAdd(position, bytes, Math.Min(MaxReplyBytes, machine.MaxFrameBytes));
     }

@@ -8,7 +8,8 @@ namespace RxRaft;
 /// <summary>Shows stored commands and results to operators, whole and in a form that they can search.</summary>
 internal static class StoredText
 {
-    private const int MaxDepth = 256;
+    /// <summary>Above the limit of values, for the stored name around a command, and for a state machine that has raised it.</summary>
+    private const int MaxDepth = 4 * ValueDepth.Default;
 
     /// <summary>Options that write JSON with as few escapes as possible.</summary>
     /// <remarks>Stored JSON escapes letters such as ü and the + of an address, so a search for them would find nothing.</remarks>

@@ -103,7 +103,8 @@ internal sealed class ServingCluster : IAsyncDisposable
         foreach (var id in running.Keys.ToList()) await Stop(id);
     }
 
-    private IRaftClient<TState> ConnectTo<TState>(RaftStateMachine<TState> program, Func<RaftClientOptions, RaftClientOptions>? configure)
+    public IRaftClient<TState> ConnectTo<TState>(
+        RaftStateMachine<TState> program, Func<RaftClientOptions, RaftClientOptions>? configure = null)
     {
         string[] addresses = [.. Addresses.Values.Select(address => $"{address}")];
         var options = new RaftClientOptions { Cluster = Name.Name, Addresses = addresses, RequestTimeout = MaxWait };

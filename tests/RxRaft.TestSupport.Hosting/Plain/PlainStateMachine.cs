@@ -78,12 +78,16 @@ public abstract class PlainStateMachine<TState, TCommand, TResult>(JsonSerialize
     private static TCommand Unwrap(ICommand<TState> command) => ((Plain<TCommand>)command).Value;
 
     private sealed class Converting<T, TValue>(ISerializer<TValue> inner, Func<T, TValue> unwrap, Func<TValue, T> wrap)
-        : ISerializer<T>, IRequestSerializer<T>
+        : ISerializer<T>, IMessageSerializer<T>
     {
         public void Serialize(T value, IBufferWriter<byte> writer) => inner.Serialize(unwrap(value), writer);
 
         public T Deserialize(ReadOnlyMemory<byte> bytes) => wrap(inner.Deserialize(bytes));
 
-        public T ReadRequest(ReadOnlyMemory<byte> bytes) => wrap(inner.ReadRequest(bytes));
+        public T Read(ReadOnlyMemory<byte> bytes, ValueSource source) => wrap(inner.Read(bytes, source));
+
+        public ReadOnlyMemory<byte> ToPlain(ReadOnlyMemory<byte> bytes) => inner.ToPlain(bytes);
+
+        public bool IsTooDeepForLevel1(ReadOnlyMemory<byte> bytes) => inner.IsTooDeepForLevel1(bytes);
     }
 }

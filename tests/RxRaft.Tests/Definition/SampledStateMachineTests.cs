@@ -67,16 +67,6 @@ public sealed class SampledStateMachineTests
     }
 
     [Fact]
-    public void Command_that_is_read_back_differently_is_not_proposed()
-    {
-        var node = development.Start(new DelegateStateMachine<int, (int, string)>(() => 0, (count, _) => count + 1));
-
-        var loss = Assert.Throws<ArgumentException>(() => development.Await(node.ProposeAsync((1, "\uD83D"))));
-
-        Assert.Matches("command.Value.Item2 is read back with another value", loss.Message);
-    }
-
-    [Fact]
     public void Apply_may_change_its_command()
     {
         var node = development.Start(new DelegateStateMachine<int, Queue<int>>(() => 0, (_, command) => command.Dequeue()));

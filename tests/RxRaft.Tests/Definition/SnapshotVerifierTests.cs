@@ -147,8 +147,8 @@ public sealed class SnapshotVerifierTests
     private sealed class Caches(string text)
     {
         private int length = -1;
-        private int hash;
-        private string? cachedUpper;
+        [RaftCache] private int hash;
+        [RaftCache] private string? cachedUpper;
 
         public string Text => text;
 

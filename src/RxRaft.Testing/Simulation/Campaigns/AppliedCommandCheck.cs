@@ -28,7 +28,7 @@ internal sealed class AppliedCommandCheck<TState>(RaftStateMachine<TState> state
         var result = base.Apply(state, command, context);
         if (context.IsLookahead) return result;
 
-        // The check of determinism repeats the call, with other orders and under another culture.
+        // The check of determinism repeats the call, with other orders of items and of strings.
         applied.TryAdd(context.Index, command);
         results.TryAdd(context.Index, result.Result.Value);
         contexts.TryAdd(context.Index, context);

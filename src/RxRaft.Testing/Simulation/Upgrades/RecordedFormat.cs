@@ -14,7 +14,7 @@ internal sealed class RecordedFormat<T>(ISerializer<T> serializer, ContractType 
     /// <param name="commandName">The stored name of the command; null if the value is a state.</param>
     public string Write(T value, string? commandName = null)
     {
-        var bytes = serializer.ToBytes(value);
+        var bytes = serializer.ToPlain(serializer.ToBytes(value));      // a recording keeps no white space, and so no mark
         var isOwnFormat = (commandName is null ? type : type.Find(commandName)!.Type) == ContractType.Custom;
         if (!isOwnFormat) return JsonText.Normalize(JsonText.Parse(Encoding.UTF8.GetString(bytes.Span)), type);
 

@@ -9,7 +9,7 @@ namespace RxRaft;
 internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<TState> stateMachine)
     : ICommandChannel<ICommand<TState>, RaftResult>
 {
-    private readonly Func<Reply, RaftResult> decodeResult = reply => stateMachine.ResultSerializer.Deserialize(reply.Value.Value_.Memory);
+    private readonly Func<Reply, RaftResult> decodeResult = reply => stateMachine.ResultSerializer.ReadAnswer(reply.Value.Value_.Memory);
 
     public IRequestChannel Requests => sender;
 
@@ -24,8 +24,10 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
     public PreparedCommand Prepare(ICommand<TState> command, string? idempotencyKey)
     {
         var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
+        var plain = stateMachine.CommandSerializer.ToPlain(bytes.Memory);
         return new(bytes.Memory, PreparedCommand.GetLevels(stateMachine, command, bytes.Span).Needed)
         {
+            Level1Bytes = plain.Equals(bytes.Memory) ? null : plain.ToArray(),
             Key = idempotencyKey is null ? null : new(idempotencyKey, Now),
         };
     }
@@ -54,9 +56,11 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
 
     public void Send(ClientCommand<RaftResult> command)
     {
+        var (bytes, plain) = (UnsafeByteOperations.UnsafeWrap(command.Prepared.Bytes), command.Prepared.Level1Bytes);
         var message = new Command
         {
-            Command_ = UnsafeByteOperations.UnsafeWrap(command.Prepared.Bytes),
+            Command_ = plain is null ? bytes : UnsafeByteOperations.UnsafeWrap(plain),
+            ExactCommand = plain is null ? ByteString.Empty : bytes,
             FeatureLevel = command.Prepared.FeatureLevel,
             Key = command.Prepared.Key is { } key ? Encode(key) : null,
         };

@@ -27,7 +27,8 @@ public abstract record CommonNodeOptions
 
     /// <summary>
     /// Whether the node checks its state machine: it applies a command several times, also with another order of .NET's hash collections,
-    /// to a restored state and under another culture. At a difference it stops applying, with <see cref="AlarmKind.ApplyStopped"/>.
+    /// to a restored state and with another order of strings. At a difference it stops applying, with
+    /// <see cref="AlarmKind.ApplyStopped"/>.
     /// By default null, which means only in the environment Development.
     /// </summary>
     /// <remarks>

@@ -66,6 +66,7 @@ internal sealed class EntryApplier<TState>(
     public StateUpgrade CaptureUpgrade()
     {
         var (machine, state, level) = (DryRunMachine ?? stateMachine, State, replicatedState.FeatureLevel);
+        var libraryLevel = replicatedState.LibraryLevel;
         return new(machineName, MaxFeatureLevel, () =>
         {
             // An upgrade that changes objects in place must not damage the real state.
@@ -75,7 +76,7 @@ internal sealed class EntryApplier<TState>(
             // The cluster may stay at any of the levels, and takes a snapshot there.
             for (var next = Math.Max(level, machine.MinFeatureLevel) + 1; next <= machine.MaxFeatureLevel; next++)
             {
-                upgraded = machine.Upgrade(upgraded, next - 1, next);
+                using (InvariantScope.EnterAt(libraryLevel)) upgraded = machine.Upgrade(upgraded, next - 1, next);
                 verifier.VerifyLevel(upgraded, next);
                 verifier.VerifyWithoutSnapshot(upgraded);
                 machine.GetNextTimer(upgraded);     // it must not throw at any level
@@ -189,6 +190,10 @@ internal sealed class EntryApplier<TState>(
     {
         try
         {
+            // A configuration may run migrations. Commands enter the scope later, because their converters ran outside it.
+            using var culture = run.First.Payload is Payload.Configure(var configuration)
+                ? InvariantScope.EnterAt(configuration.Metadata.LibraryLevel)
+                : default;
             var outcome = offset == 0
                 ? stateMachine.Apply(replicatedState, run.First)
                 : stateMachine.ApplyPacked(replicatedState, run.First.Term, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);

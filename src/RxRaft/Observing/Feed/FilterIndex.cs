@@ -93,6 +93,7 @@ internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICo
                 var (index, bytes, result, _) = page.Commands[i];
                 var command = feed.Decode(new(feed.History, page.Last.Term, index), bytes);
                 var before = index.Previous == indexedUpTo.Index ? indexedUpTo : new(page.Last.Term, index.Previous);
+                using var culture = InvariantScope.Enter();
                 foreach (var key in getKeys(command, result).Distinct()) changes.Add((key, before));
             }
 

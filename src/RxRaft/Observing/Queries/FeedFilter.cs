@@ -51,7 +51,7 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
     }
 
     /// <summary>Converts the argument. By default null: the state machine chooses, as for its own values.</summary>
-    public ISerializer<TArgument>? ArgumentSerializer { get; init; }
+    public ISerializer<TArgument>? ArgumentSerializer { get; init => field = value?.ForMessages(); }
 
     internal override Type StateType => typeof(TState);
 

@@ -28,12 +28,12 @@ internal sealed class QuerySerializers(ISerializerSource source, Assembly[] appl
     /// <inheritdoc cref="CreateJson"/>
     private ISerializer<T> Get<T>(RaftQuery query, string path) => (ISerializer<T>)(byType.TryGetValue(typeof(T), out var known)
         ? known
-        : byType[typeof(T)] = source.CreateSerializer<T>() ?? CreateJson<T>(query, path));
+        : byType[typeof(T)] = source.CreateSerializer<T>()?.ForMessages() ?? CreateJson<T>(query, path));
 
     /// <exception cref="ArgumentException">JSON would lose a part of the value. The message names the member and the remedy.</exception>
     private SystemTextJsonSerializer<T> CreateJson<T>(RaftQuery query, string path)
     {
-        var serializer = new SystemTextJsonSerializer<T>(options);
+        var serializer = new SystemTextJsonSerializer<T>(options).ForMessages();
         if (JsonContractCheck.FindProblems(typeof(T), serializer.Options, path, refusesCultures: false, application) is [_, ..] problems)
             throw new ArgumentException($"The {(query is IFeedFilter ? "filter" : "query")} '{query.Name}' cannot be sent as JSON: "
                 + JsonContractCheck.Describe(problems));

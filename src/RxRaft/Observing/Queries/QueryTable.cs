@@ -107,6 +107,7 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
 
     private TOut RunFilter<TIn, TOut>(string name, Func<TIn, TOut> function, TIn input)
     {
+        using var culture = InvariantScope.Enter();
         try
         {
             return function(input);

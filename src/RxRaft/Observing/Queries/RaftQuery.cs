@@ -36,6 +36,9 @@ public abstract class RaftQuery
     /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
     internal abstract Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument, QuerySerializers serializers);
 
+    /// <summary>Converts a serialized result for a reader that knows only <see cref="JsonForm.Plain"/>.</summary>
+    internal virtual ReadOnlyMemory<byte> ToPlainResult(ReadOnlyMemory<byte> result, QuerySerializers serializers) => result;
+
     /// <summary>Whether the argument is a number or another struct in a format that could take a typed text for its bytes.</summary>
     internal virtual bool HasBinaryArgument(QuerySerializers serializers) => false;
 }
@@ -49,8 +52,9 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     /// <summary>Defines a query.</summary>
     /// <param name="name">Not empty, and unique among the queries of a node.</param>
     /// <param name="read">
-    /// Computes the result from its two arguments alone. If it throws, the request is rejected. Runs at a node, on a thread of RxRaft.
-    /// In a read, it delays the other reads of the same client. For an observer, it delays the other observers of this query.
+    /// Computes the result from its two arguments alone. If it throws, the request is rejected. Runs at a node, on a thread of RxRaft,
+    /// under the invariant culture. In a read, it delays the other reads of the same client. For an observer, it delays the other
+    /// observers of this query.
     /// </param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     [SuppressMessage("ApiDesign", "RS0022", Justification = "The base class has no protected members")]
@@ -65,10 +69,10 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     internal RaftQuery(Func<TState, TArgument, TResult> read) : base("") => Read = read;
 
     /// <summary>Converts the argument. By default null: the state machine chooses, as for its own values.</summary>
-    public ISerializer<TArgument>? ArgumentSerializer { get; init; }
+    public ISerializer<TArgument>? ArgumentSerializer { get; init => field = value?.ForMessages(); }
 
     /// <summary>Converts the result. By default null: the state machine chooses, as for its own values.</summary>
-    public ISerializer<TResult>? ResultSerializer { get; init; }
+    public ISerializer<TResult>? ResultSerializer { get; init => field = value?.ForMessages(); }
 
     internal override Type StateType => typeof(TState);
 
@@ -161,6 +165,7 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
         var value = serializers.ForArgument(this).ReadRequest(argument.Bytes);
         var copy = Rules is [] ? value : serializers.ForArgument(this).Deserialize(argument.Bytes);
         var keys = new List<ChangeKey>(Rules.Length);
+        using var culture = InvariantScope.Enter();
         foreach (var rule in Rules)
         {
             var key = ChangeKey.CreateChecked(rule.GetKey(value), rule.GetKey(copy));
@@ -177,7 +182,24 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument, QuerySerializers serializers)
     {
         var value = serializers.ForArgument(this).ReadRequest(argument);
-        return (state, writer) => serializers.ForResult(this).Serialize(Read((TState)state!, value), writer);
+        return (state, writer) =>
+        {
+            using var culture = InvariantScope.Enter();     // a lazy sequence runs while it is written
+            serializers.ForResult(this).Serialize(Read((TState)state!, value), writer);
+        };
+    }
+
+    internal override ReadOnlyMemory<byte> ToPlainResult(ReadOnlyMemory<byte> result, QuerySerializers serializers)
+    {
+        using var culture = InvariantScope.Enter();
+        return serializers.ForResult(this).ToPlain(result);
+    }
+
+    /// <summary>Runs the query as a node does.</summary>
+    internal TResult Evaluate(TState state, TArgument argument)
+    {
+        using var culture = InvariantScope.Enter();
+        return Read(state, argument);
     }
 
     internal override bool HasBinaryArgument(QuerySerializers serializers) => typeof(TArgument).IsValueType
@@ -209,7 +231,7 @@ public sealed class RaftQuery<TState, TResult> : RaftQuery<TState, Unit, TResult
     ImmutableArray<ViewItem> IRaftView<TState, TResult>.Items => For(Unit.Default).Items;
 
     /// <inheritdoc/>
-    public TResult Evaluate(TState state) => Read(state, Unit.Default);
+    public TResult Evaluate(TState state) => Evaluate(state, Unit.Default);
 
     TResult IRaftView<TState, TResult>.Build(ReadOnlySpan<object?> results) => (TResult)results[0]!;
 

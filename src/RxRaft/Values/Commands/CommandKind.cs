@@ -49,25 +49,45 @@ internal sealed class CommandKind<TState, TCommand, TResult>(RaftCommandAttribut
         JsonSerializer.Serialize(writer, (TCommand)command, options.GetContract<TCommand>());
 
     public override ContentSerializer<ICommand<TState>> CreateCommandSerializer(ISerializerSource source) =>
-        new Content<ICommand<TState>, TCommand>(source, static command => (TCommand)command, RequireValue);
+        new Content<ICommand<TState>, TCommand>(source, static command => (TCommand)command, RequireValue, isCommand: true);
 
     public override ContentSerializer<RaftResult> CreateResultSerializer(ISerializerSource source) =>
-        new Content<RaftResult, TResult>(source, static result => result.Unwrap<TResult>(), RaftResult.Create<TCommand, TResult>);
+        new Content<RaftResult, TResult>(
+            source, static result => result.Unwrap<TResult>(), RaftResult.Create<TCommand, TResult>, isCommand: false);
 
     private ICommand<TState> RequireValue(TCommand? command) => command ?? throw new JsonException($"The command '{Name}' is null");
 
-    private sealed class Content<T, TValue>(ISerializerSource source, Func<T, TValue> unwrap, Func<TValue, T> wrap) : ContentSerializer<T>
+    private sealed class Content<T, TValue>(ISerializerSource source, Func<T, TValue> unwrap, Func<TValue, T> wrap, bool isCommand)
+        : ContentSerializer<T>
     {
         private readonly ISerializer<TValue> serializer =
-            source.CreateSerializer<TValue>() ?? new SystemTextJsonSerializer<TValue>(source.JsonOptions);
+            (source.CreateSerializer<TValue>() ?? new SystemTextJsonSerializer<TValue>(source.JsonOptions)).ForMessages();
 
         public override Type Type => typeof(TValue);
 
         public override JsonSerializerOptions? JsonOptions => (serializer as SystemTextJsonSerializer<TValue>)?.Options;
 
-        public override void Write(T value, IBufferWriter<byte> writer) => serializer.Serialize(unwrap(value), writer);
+        public override void Write(T value, IBufferWriter<byte> writer)
+        {
+            if (isCommand && serializer is not SystemTextJsonSerializer<TValue>) WriteAndCompare(unwrap(value), writer);
+            else serializer.Serialize(unwrap(value), writer);
+        }
 
-        public override T Read(ReadOnlyMemory<byte> bytes, bool isRequest) =>
-            wrap(isRequest ? serializer.ReadRequest(bytes) : serializer.Deserialize(bytes));
+        public override T Read(ReadOnlyMemory<byte> bytes, ValueSource source) => wrap(serializer.Read(bytes, source));
+
+        public override ReadOnlyMemory<byte> ToPlain(ReadOnlyMemory<byte> bytes) => serializer.ToPlain(bytes);
+
+        public override bool IsTooDeepForLevel1(ReadOnlyMemory<byte> bytes) => serializer.IsTooDeepForLevel1(bytes);
+
+        /// <remarks>All nodes lose the same member if the serializer forgets it, so no comparison of states could show that.</remarks>
+        private void WriteAndCompare(TValue command, IBufferWriter<byte> writer)
+        {
+            var written = new CopyingWriter(writer);
+            serializer.Serialize(command, written);
+            var copy = serializer.Deserialize(written.Copy);
+            if (ValueDifference.FindInCopy(command, copy, CopyCheck.EqualsOrContent, "command") is { } path)
+                throw new SerializationLossException($"{path} is read back with another value, so the command was not proposed: "
+                    + "correct the value or the serializer. If that member is only a cache, mark it with [RaftCache]");
+        }
     }
 }

@@ -6,7 +6,7 @@ using System.Text.Json;
 namespace RxRaft;
 
 /// <summary>Converts the commands of one type, or their results, without the stored name.</summary>
-internal abstract class ContentSerializer<T>
+internal abstract class ContentSerializer<T> : IMessageSerializer<T>
 {
     /// <summary>The declared type of the command or result.</summary>
     public abstract Type Type { get; }
@@ -16,8 +16,11 @@ internal abstract class ContentSerializer<T>
 
     public abstract void Write(T value, IBufferWriter<byte> writer);
 
-    /// <param name="isRequest">See <see cref="RequestReader"/>.</param>
-    public abstract T Read(ReadOnlyMemory<byte> bytes, bool isRequest);
+    public abstract T Read(ReadOnlyMemory<byte> bytes, ValueSource source);
+
+    public abstract ReadOnlyMemory<byte> ToPlain(ReadOnlyMemory<byte> bytes);
+
+    public abstract bool IsTooDeepForLevel1(ReadOnlyMemory<byte> bytes);
 }
 
 /// <summary>Converts any command of a state machine, or any result, with the command's stored name. Thread-safe.</summary>
@@ -25,7 +28,7 @@ internal abstract class ContentSerializer<T>
 /// The bytes are <c>{"deposit":</c>, the content and <c>}</c>. So they are JSON if the content is, and the format of one type does not
 /// depend on that of the others.
 /// </remarks>
-internal sealed class StoredNameSerializer<TState, T> : ISerializer<T>, IRequestSerializer<T>
+internal sealed class StoredNameSerializer<TState, T> : ISerializer<T>, IMessageSerializer<T>
 {
     private readonly CommandTable<TState> table;
     private readonly Func<T, Type> getCommandType;
@@ -52,16 +55,35 @@ internal sealed class StoredNameSerializer<TState, T> : ISerializer<T>, IRequest
         writer.Write("}"u8);
     }
 
-    public T Deserialize(ReadOnlyMemory<byte> bytes) => Read(bytes, isRequest: false);
+    public T Deserialize(ReadOnlyMemory<byte> bytes) => Read(bytes, ValueSource.Storage);
 
-    public T ReadRequest(ReadOnlyMemory<byte> bytes) => Read(bytes, isRequest: true);
+    public T Read(ReadOnlyMemory<byte> bytes, ValueSource source)
+    {
+        var (entry, content) = Split(bytes);
+        return entry.Content.Read(content, source);
+    }
+
+    public ReadOnlyMemory<byte> ToPlain(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Span is not [.., MessageNotes.Mark, (byte)'}']) return bytes;
+
+        var (entry, content) = Split(bytes);
+        var plain = entry.Content.ToPlain(content);
+        return plain.Equals(content) ? bytes : (byte[])[.. entry.Start, .. plain.Span, (byte)'}'];
+    }
+
+    public bool IsTooDeepForLevel1(ReadOnlyMemory<byte> bytes)
+    {
+        var (entry, content) = Split(bytes);
+        return entry.Content.IsTooDeepForLevel1(content);
+    }
 
     /// <remarks>Every node reads every command. So the usual wrapper is removed without parsing.</remarks>
-    private T Read(ReadOnlyMemory<byte> bytes, bool isRequest)
+    private (Entry Entry, ReadOnlyMemory<byte> Content) Split(ReadOnlyMemory<byte> bytes)
     {
         var span = bytes.Span;
         foreach (var entry in entries)
-            if (span.StartsWith(entry.Start) && span.EndsWith("}"u8)) return entry.Content.Read(bytes[entry.Start.Length..^1], isRequest);
+            if (span.StartsWith(entry.Start) && span.EndsWith("}"u8)) return (entry, bytes[entry.Start.Length..^1]);
 
         // A client in another language may write spaces or escapes.
         span = span.TrimEnd(" \t\r\n"u8);
@@ -69,7 +91,7 @@ internal sealed class StoredNameSerializer<TState, T> : ISerializer<T>, IRequest
         if (!span.EndsWith("}"u8) || !reader.Read() || !reader.Read() || reader.TokenType != JsonTokenType.PropertyName)
             throw new JsonException("A command or result needs an object whose only member has the stored name of the command");
 
-        return byType[table[reader.GetString()!].Type].Content.Read(bytes[(int)reader.BytesConsumed..(span.Length - 1)], isRequest);
+        return (byType[table[reader.GetString()!].Type], bytes[(int)reader.BytesConsumed..(span.Length - 1)]);
     }
 
     private sealed record Entry(CommandKind<TState> Kind, byte[] Start, ContentSerializer<T> Content);

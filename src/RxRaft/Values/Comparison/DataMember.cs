@@ -31,7 +31,10 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
     public bool HasCustomGetter =>
         Property is { PropertyType.IsByRefLike: false, GetMethod: { } getter } && !getter.IsDefined(typeof(CompilerGeneratedAttribute));
 
-    /// <summary>Returns the data of a type and its base types, ordered by name, without what is marked as not serialized.</summary>
+    /// <summary>Whether <c>[JsonIgnore]</c> keeps System.Text.Json from reading it.</summary>
+    public bool IsIgnoredByJson => IsMarked(HasJsonIgnore);
+
+    /// <summary>Returns the data of a type and its base types, ordered by name, without caches.</summary>
     /// <exception cref="TypeNotKeptException">A native program may not see all fields.</exception>
     public static DataMember[] FindAll(Type type) =>
         [.. GetDataFields(type).Select(Create).Where(member => member.HoldsData).OrderBy(member => member.Name, StringComparer.Ordinal)];
@@ -43,22 +46,22 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
     public bool HasName(string? name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 
     private bool HoldsData =>
-        !IsIgnored(Field) && (Property is null || !IsIgnored(Property))
-        && !Field.FieldType.IsAssignableTo(typeof(Delegate)) && !Field.FieldType.IsPointer
+        !Field.FieldType.IsAssignableTo(typeof(Delegate)) && !Field.FieldType.IsPointer
         && !(Field.FieldType.IsGenericType && Field.FieldType.GetGenericTypeDefinition() == typeof(Lazy<>))
-        && !IsCache
-        && !(Field.IsPrivate && Property is null && Name.EndsWith("HashCode", StringComparison.OrdinalIgnoreCase));   // per process
+        && !IsMarked(member => member.IsDefined(typeof(RaftCacheAttribute))) && !IsHashCodeOfLibrary
+        && (CanBeFilled || !(IsMarked(IsNotSerialized) || CreatesItsOwnType));
 
-    /// <summary>
-    /// Whether the field is a cache that cannot be compared through a property: it has none, or one like <c>Inverse</c>, which creates
-    /// objects of its own type without end. What a constructor can set is data.
-    /// </summary>
-    private bool IsCache => MayBeCache
-        && (Property is null
-            ? HasName("hash") || Name.StartsWith("cached", StringComparison.OrdinalIgnoreCase)
-            : Field.FieldType == Field.DeclaringType)
-        && !Field.DeclaringType!.GetConstructors(Declared).SelectMany(constructor => constructor.GetParameters())
+    /// <summary>Whether the value can come from outside: through a constructor, an accessor, or a public field.</summary>
+    private bool CanBeFilled => Property?.SetMethod is not null || Field is { IsPublic: true, IsInitOnly: false }
+        || Field.DeclaringType!.GetConstructors(Declared).SelectMany(constructor => constructor.GetParameters())
             .Any(parameter => HasName(parameter.Name));
+
+    /// <summary>Whether it is a cache like <c>Inverse</c>, whose property would create objects without end.</summary>
+    private bool CreatesItsOwnType => MayBeCache && Property is not null && Field.FieldType == Field.DeclaringType;
+
+    /// <summary>Whether .NET or LanguageExt keeps a hash code here, which differs between processes.</summary>
+    private bool IsHashCodeOfLibrary => Field.IsPrivate && ValueShape.IsLibraryType(Field.DeclaringType!)
+        && (HasName("hash") || Name.EndsWith("HashCode", StringComparison.OrdinalIgnoreCase));
 
     /// <remarks>The data of a library's collection is its items, and that of an enum is its number.</remarks>
     private static FieldInfo[] GetDataFields(Type? type)
@@ -84,7 +87,11 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
         return new(property?.Name ?? name, field, property);
     }
 
-    private static bool IsIgnored(MemberInfo member) =>
-        member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always }
+    private static bool IsNotSerialized(MemberInfo member) => HasJsonIgnore(member)
         || member.IsDefined(typeof(IgnoreDataMemberAttribute)) || (member is FieldInfo field && field.Attributes.HasFlag(NotSerialized));
+
+    private static bool HasJsonIgnore(MemberInfo member) =>
+        member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading;
+
+    private bool IsMarked(Func<MemberInfo, bool> hasMark) => hasMark(Field) || (Property is not null && hasMark(Property));
 }

@@ -45,7 +45,7 @@ internal static class MutableTypes
         _ when LanguageTypes.IsFSharp(member.Field.DeclaringType!) => "belongs to a class, whose fields may be mutable: use a record",
         { IsAutoProperty: true, Property.SetMethod: not null } => "has a setter: use init instead of set",
         { IsAutoProperty: false, Field.Name: ['<', ..] } => "is a captured parameter: use it to initialize a property, or use a record",
-        _ => "can be assigned: make its field readonly, or mark it with [JsonIgnore] if it is a cache",
+        _ => "can be assigned: make its field readonly, or mark it with [RaftCache] if it is a cache",
     };
 
     /// <returns>Null unless the type is a mutable type of .NET or LanguageExt, or derives from one.</returns>

@@ -48,9 +48,9 @@ internal static class ScalarDigests
 
     private static ulong GetDigest(DateTimeOffset time) => StableHash.Add((ulong)time.UtcTicks, (ulong)time.Offset.Ticks);
 
-    /// <summary>A local time in a result is read back in UTC. A state cannot have one.</summary>
+    /// <summary>A local time counts as the one in UTC with the same digits, because a message in that zone is read back so.</summary>
     private static ulong GetDigest(DateTime time) =>
-        (ulong)(time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : time).ToBinary();
+        (ulong)(time.Kind == DateTimeKind.Local ? DateTime.SpecifyKind(time, DateTimeKind.Utc) : time).ToBinary();
 
     private static ulong GetBits(double number) => double.IsNaN(number) ? ulong.MaxValue : BitConverter.DoubleToUInt64Bits(number);
 }

@@ -26,6 +26,10 @@ internal static class ValueDifference
     public static bool AreDeclaredEqual<T>(T first, T second) =>
         EqualityComparer<T>.Default.Equals(first, second) && !MayContainFin(first is RaftResult typed ? typed.Value : first);
 
+    /// <summary>Returns the path at which the copy of a command, result, argument or answer fails a check; otherwise null.</summary>
+    public static string? FindInCopy<T>(T original, T copy, CopyCheck check, string path) =>
+        check == CopyCheck.EqualsOrContent && AreDeclaredEqual(original, copy) ? null : FindInContent(original, copy, path);
+
     /// <summary>Says where and how the copy of a state differs from its original, and what to write instead. They must differ.</summary>
     public static string DescribeLoss(object? original, object? copy)
     {

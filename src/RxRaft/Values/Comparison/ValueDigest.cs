@@ -61,7 +61,7 @@ internal sealed class ValueDigest
         return (digest, traversal.partCount <= MaxSampledParts);
     }
 
-    /// <summary>Computes the digest, and looks for a part that depends on the culture or the time zone of the machine.</summary>
+    /// <summary>Computes the digest, and looks for a part that depends on the culture of the machine.</summary>
     /// <param name="value">The value.</param>
     /// <param name="path">The name of the value in the returned sentence.</param>
     /// <param name="dictionaries">Receives the large dictionaries that are found in the value.</param>

@@ -60,9 +60,7 @@ internal sealed class ValueShape
     }
 
     /// <summary>Explains why a value, without its parts, would behave differently on another machine; null if it would not.</summary>
-    public string? FindMachineDependence(object value) => value is DateTime { Kind: DateTimeKind.Local }
-        ? "is a local time, which depends on the time zone of the machine: use UTC, or a DateTimeOffset"
-        : Kind?.FindCultureDependence(value);
+    public string? FindMachineDependence(object value) => Kind?.FindCultureDependence(value);
 
     public static bool IsInNamespace(Type type, string root) => type.Namespace?.Split('.')[0] == root;
 
@@ -173,7 +171,9 @@ internal sealed class ValueShape
     /// <summary>Returns the content of a JSON value, without its white space and escape sequences.</summary>
     private static object? ReadJson(object value)
     {
-        var json = value is JsonElement element ? element : JsonElement.Parse(((JsonNode)value).ToJsonString());
+        var json = value is JsonElement element
+            ? element
+            : JsonElement.Parse(((JsonNode)value).ToJsonString(StoredText.Readable), new() { MaxDepth = StoredText.Readable.MaxDepth });
         return json.ValueKind switch
         {
             JsonValueKind.Object => ValueTuple.Create(json.EnumerateObject().Select(property => (property.Name, property.Value)).ToArray()),

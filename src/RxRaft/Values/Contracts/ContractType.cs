@@ -136,13 +136,14 @@ internal sealed class ContractType(ContractForm form, string kind)
     public ContractPart? Find(ulong nameHash) => ByNameHash.GetValueOrDefault(nameHash);
 
     /// <summary>Returns its parts and those of all types in it, each once.</summary>
-    public IEnumerable<ContractPart> FindAllParts()
+    /// <param name="maxLevel">Parts that are added above this level are left out, with their content.</param>
+    public IEnumerable<ContractPart> FindAllParts(int maxLevel = int.MaxValue)
     {
         var seen = new System.Collections.Generic.HashSet<ContractType> { this };
         var waiting = new Queue<ContractType>([this]);
         while (waiting.TryDequeue(out var type))
         {
-            foreach (var part in type.Parts)
+            foreach (var part in type.Parts.Where(part => part.Levels.Added <= maxLevel))
             {
                 yield return part;
                 if (part.Type is { } content && seen.Add(content)) waiting.Enqueue(content);

@@ -5,8 +5,8 @@ namespace RxRaft;
 
 /// <summary>Calls a state machine, and checks that another node would come to the same state and result. Not thread-safe.</summary>
 /// <remarks>
-/// It applies a command twice, then with reversed hash collections, and then to a copy of the state from its snapshot, under another
-/// culture. The simulator and real nodes decide which commands are checked.
+/// It applies a command twice, then with reversed hash collections, and then to a copy of the state from its snapshot, with another order
+/// of strings. The simulator and real nodes decide which commands are checked.
 /// </remarks>
 /// <param name="stateMachine">The state machine of the application.</param>
 /// <param name="depth">What is checked.</param>
@@ -66,7 +66,7 @@ internal sealed class DeterminismCheck<TState>(
         var other = OtherCulture.Run(() => change(reordered));
         if (Evaluate(() => FindDifference(changed, CreateRewriter(HashOrder.Original).Rewrite(other))) is { } path)
             report($"{method} gives a different {path} at another node. It must not "
-                + "depend on a clock, a culture, the order of a hash collection or the shape of a tree");
+                + "depend on a clock, the order of strings or of a hash collection, or the shape of a tree");
         return changed;
     }
 
@@ -128,11 +128,11 @@ internal sealed class DeterminismCheck<TState>(
                 + "follow the shape of the tree: call AsEnumerable() first. Nor does a snapshot keep which objects are the same instance, "
                 + "or the exception in an Error";
 
-        // A number in the text of a result or an exception does no harm.
+        // The order of the items in a result does no harm.
         var other = OtherCulture.Run(() => ExecuteAgain(execution.Before, command, context));
         return FindDifference(execution.After, other.After) is { } statePath
-            ? $"gives a different {statePath} under another culture. Use CultureInfo.InvariantCulture to format, parse and change case, "
-                + "and StringComparer.Ordinal to sort"
+            ? $"gives a different {statePath} on a machine that sorts strings differently, as one without ICU does. "
+                + "Use StringComparer.Ordinal to sort"
             : null;
     }
 

@@ -1,44 +1,40 @@
 using System.Globalization;
-using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Runs code under a culture that formats numbers and dates, changes case and sorts unlike the current one.</summary>
-internal static class OtherCulture
+/// <summary>The invariant culture as another machine may have it: the same formats, but another order of strings.</summary>
+/// <remarks>That order comes from the machine's version of ICU, and is ordinal without ICU.</remarks>
+internal sealed class OtherCulture() : CultureInfo("")
 {
-    private static readonly CultureInfo Unusual = CreateUnusual();
+    private static readonly OtherCulture Instance = new();
+
+    public override CompareInfo CompareInfo { get; } = FindUnusualOrder();
 
     public static T Run<T>(Func<T> function)
     {
-        var (culture, context) = (CultureInfo.CurrentCulture, ExecutionContext.Capture());
-        CultureInfo.CurrentCulture = culture.Name == Unusual.Name && culture.Name != "" ? CultureInfo.InvariantCulture : Unusual;
+        using var invariant = InvariantScope.Enter();
+        var culture = CurrentCulture;
+        CurrentCulture = Instance;
         try
         {
             return function();
         }
         finally
         {
-            if (context is null) CultureInfo.CurrentCulture = culture;
-            else ExecutionContext.Restore(context);
+            CurrentCulture = culture;
         }
     }
 
-    /// <summary>Azerbaijani has a dotless i, and sorts x after h and q after k. Without ICU, only the formats can differ.</summary>
-    private static CultureInfo CreateUnusual()
+    /// <summary>Azerbaijani sorts x after h, and q after k. Without ICU there is no other order.</summary>
+    private static CompareInfo FindUnusualOrder()
     {
-        CultureInfo culture;
         try
         {
-            culture = new("az-Latn-AZ");
+            return CompareInfo.GetCompareInfo("az-Latn-AZ");
         }
         catch (CultureNotFoundException)
         {
-            culture = new("");
+            return InvariantCulture.CompareInfo;
         }
-
-        culture.NumberFormat.NumberDecimalSeparator = "'";
-        culture.NumberFormat.NegativeSign = "\u2212";
-        culture.DateTimeFormat.ShortDatePattern = "dd_MM_yyyy";
-        return CultureInfo.ReadOnly(culture);
     }
 }

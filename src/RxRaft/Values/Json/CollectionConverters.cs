@@ -11,9 +11,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace RxRaft;
 
 /// <summary>Restores the class and the comparer of the collections of .NET, which System.Text.Json loses.</summary>
-/// <param name="writesKinds">
-/// False: writes the usual JSON, and only reads sorted collections of strings with <see cref="StringComparer.Ordinal"/> instead of the
-/// culture's order. True: also restores the class behind an interface, and <see cref="StringComparer.OrdinalIgnoreCase"/>.
+/// <param name="form">
+/// Plain JSON only has its sorted collections of strings read with <see cref="StringComparer.Ordinal"/> instead of the culture's order.
+/// A message also keeps <see cref="StringComparer.OrdinalIgnoreCase"/>, and a state also the class behind an interface.
 /// </param>
 /// <remarks>
 /// A collection of another kind than its declared type implies is written with its <see cref="CollectionLabel"/>:
@@ -21,7 +21,7 @@ namespace RxRaft;
 /// One that cannot be restored is written as usual. The check of the snapshot finds it, unless a constructor restores it.
 /// A dictionary whose keys cannot be JSON names, such as typed ids, is an array of <see cref="JsonPair{TKey, TValue}"/>.
 /// </remarks>
-internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFactory
+internal sealed class CollectionConverters(JsonForm form) : JsonConverterFactory
 {
     /// <summary>For each declared type that does not say the class, the kind that needs no label.</summary>
     private static readonly Dictionary<Type, CollectionLabel> Abstractions = new()
@@ -64,6 +64,13 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
     /// <summary>Returns whether a converter is one of these.</summary>
     public static bool Contains(JsonConverter converter) => converter is ICollectionConverter;
 
+    /// <summary>Lets the sets and dictionaries that have no label tell <see cref="MessageNotes"/> of their comparers.</summary>
+    public static void NoteComparers(JsonTypeInfo contract)
+    {
+        if (contract.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary && HasKeys(contract.Type))
+            contract.OnSerializing += MessageNotes.AddComparerOf;
+    }
+
     public override bool CanConvert(Type typeToConvert)
     {
         if (!typeToConvert.IsGenericType || ExtensionData.Contains(typeToConvert)) return false;
@@ -73,7 +80,10 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         if (hasStringKeys && SortedClasses.Contains(definition)) return true;
         if (typeToConvert.GenericTypeArguments is [var key, _] && !FallbackContracts.IsScalar(key))
             return Abstractions.ContainsKey(definition) || SortedClasses.Contains(definition) || HashClasses.Contains(definition);
-        if (!writesKinds) return Unreadable.Contains(definition);
+        if (form == JsonForm.Plain) return Unreadable.Contains(definition);
+        if (form == JsonForm.Message)
+            return Unreadable.Contains(definition) || definition == typeof(IImmutableSet<>) || definition == typeof(IImmutableDictionary<,>)
+                || (hasStringKeys && HasKeys(typeToConvert) && (Abstractions.ContainsKey(definition) || HashClasses.Contains(definition)));
 
         var mayBeShared = definition == typeof(ImmutableDictionary<,>) || definition == typeof(ImmutableSortedDictionary<,>);
         return mayBeShared || Abstractions.ContainsKey(definition) || (hasStringKeys && HashClasses.Contains(definition));
@@ -114,11 +124,16 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         }
     }
 
+    /// <summary>Returns whether a declared type is a set or a dictionary. The reader of a list expects no comparer.</summary>
+    private static bool HasKeys(Type type) => type.IsInterface
+        ? type.Name.Contains("Set`", StringComparison.Ordinal) || type.Name.Contains("Dictionary`", StringComparison.Ordinal)
+        : CollectionKind.For(type).HasKeys;
+
     private JsonConverter CreateConverter(Type type, JsonSerializerOptions options, JsonNumberHandling? numberHandling)
     {
         var usualLabel = Abstractions.GetValueOrDefault(type.GetGenericTypeDefinition()) ?? new(CollectionKind.For(type).Name);
         var converter = type.GenericTypeArguments.Length == 1 ? typeof(SequenceConverter<,>) : typeof(DictionaryConverter<,,>);
-        var settings = new Settings(options, numberHandling, usualLabel, writesKinds);
+        var settings = new Settings(options, numberHandling, usualLabel, form);
         return (JsonConverter)KeptTypes.CreateHelper(converter, type, [type, .. type.GenericTypeArguments], settings);
     }
 
@@ -129,7 +144,7 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
     }
 
     private sealed record Settings(
-        JsonSerializerOptions Options, JsonNumberHandling? NumberHandling, CollectionLabel UsualLabel, bool WritesKinds)
+        JsonSerializerOptions Options, JsonNumberHandling? NumberHandling, CollectionLabel UsualLabel, JsonForm Form)
     {
         public JsonTypeInfo<T> Configure<T>(JsonTypeInfo<T> contract)
         {
@@ -146,7 +161,7 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
     {
         public override TCollection Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
-            if (!settings.WritesKinds || !HasLabel(reader)) return (TCollection)ReadItems(ref reader, settings.UsualLabel);
+            if (settings.Form == JsonForm.Plain || !HasLabel(reader)) return (TCollection)ReadItems(ref reader, settings.UsualLabel);
 
             reader.Read();
             var text = reader.GetString() ?? "";
@@ -159,12 +174,15 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
 
         public override void Write(Utf8JsonWriter writer, TCollection value, JsonSerializerOptions options)
         {
-            var label = settings.WritesKinds ? CollectionLabel.Find(value) : null;
-            if (label is null || label == settings.UsualLabel || !CanCreate(label))
+            var label = FindLabel(value);
+            if (label is null || label == settings.UsualLabel)
             {
                 WriteItems(writer, value);
+                return;
             }
-            else if (labelledToken == JsonTokenType.StartObject)
+
+            MessageNotes.RequireMark();
+            if (labelledToken == JsonTokenType.StartObject)
             {
                 writer.WriteStartObject();
                 writer.WritePropertyName(label.ToString());
@@ -194,6 +212,19 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         protected abstract object ReadItems(ref Utf8JsonReader reader, CollectionLabel label);
 
         protected abstract void WriteItems(Utf8JsonWriter writer, TCollection value);
+
+        /// <returns>Null if no label can describe the collection.</returns>
+        private CollectionLabel? FindLabel(TCollection value)
+        {
+            if (settings.Form == JsonForm.Plain) return null;
+
+            var label = CollectionLabel.Find(value);
+            if (settings.Form == JsonForm.Message) label = label?.Simplify(settings.UsualLabel);
+            if (label is not null && CanCreate(label)) return label;
+
+            if (settings.Form == JsonForm.Message) MessageNotes.AddComparerOf(value);
+            return null;
+        }
 
         private bool HasLabel(Utf8JsonReader copy) =>
             copy.TokenType == labelledToken && copy.Read() && copy.TokenType is JsonTokenType.String or JsonTokenType.PropertyName;

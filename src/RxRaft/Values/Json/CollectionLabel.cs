@@ -36,6 +36,14 @@ internal sealed record CollectionLabel(string Name, bool IgnoresCase = false, bo
         return new(ignoresCase ? rest[..^Suffix.Length] : rest, ignoresCase, isReadOnlyView);
     }
 
+    /// <summary>Returns the label in a message, which names a class only where the usual one would lose the order.</summary>
+    /// <remarks>A <c>Dictionary</c> keeps the order of the JSON at all nodes, unlike an <c>ImmutableDictionary</c>.</remarks>
+    public CollectionLabel Simplify(CollectionLabel usual) =>
+        Name is nameof(ImmutableSortedSet) or nameof(ImmutableSortedDictionary)
+            && usual.Name is nameof(ImmutableHashSet) or nameof(ImmutableDictionary) ? this
+        : IgnoresCase ? usual with { IgnoresCase = true }
+        : usual;
+
     /// <summary>Returns the comparer for a sorted collection; null, the default one, unless the keys are strings.</summary>
     public IComparer<T>? GetOrder<T>() => (IgnoresCase ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal) as IComparer<T>;
 

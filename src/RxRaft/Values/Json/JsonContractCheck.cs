@@ -13,19 +13,20 @@ namespace RxRaft;
 
 /// <summary>Finds the members of a type that System.Text.Json would lose, by comparing its contracts with the fields.</summary>
 /// <remarks>
-/// It is the one check for states, commands, results, queries and filters. Custom converters are trusted. A member that a constructor or
-/// setter may compute is no problem either, but only values can show whether it is: see <see cref="RestoresAllMembers"/>.
+/// It is the one check for states, commands, results, queries and filters. A converter of the application is no problem,
+/// nor is a member that a constructor or setter may compute. Only values can show whether these are right: see
+/// <see cref="ChooseCopyCheck"/>.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
 internal sealed class JsonContractCheck
 {
-    private const string OrIgnore = ", or mark it with [JsonIgnore] if it is computed from other members";
+    private const string OrIgnore = ", or mark it with [RaftCache] if it is computed from other members";
     private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     private static readonly Type[] Stacks =
         [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
 
-    private static readonly ConditionalWeakTable<JsonSerializerOptions, ConcurrentDictionary<Type, bool>> Verdicts = [];
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, ConcurrentDictionary<Type, CopyCheck>> Verdicts = [];
 
     private readonly JsonSerializerOptions options;
     private readonly Assembly[] application;
@@ -33,6 +34,7 @@ internal sealed class JsonContractCheck
     private readonly System.Collections.Generic.HashSet<Type> visited = [];
     private readonly List<string> problems = [];
     private bool hasUnprovenMembers;
+    private bool hasConverters;
 
     private JsonContractCheck(JsonSerializerOptions options, bool refusesCultures, Assembly[] application) =>
         (this.options, this.refusesCultures, this.application) = (options, refusesCultures, application);
@@ -65,13 +67,14 @@ internal sealed class JsonContractCheck
             : text;
     }
 
-    /// <summary>Returns whether the declarations show that each member of a type is read from JSON. Thread-safe.</summary>
-    public static bool RestoresAllMembers(Type type, JsonSerializerOptions options) =>
+    /// <summary>Returns what the declarations leave open about the values of a type. Thread-safe.</summary>
+    public static CopyCheck ChooseCopyCheck(Type type, JsonSerializerOptions options) =>
         Verdicts.GetOrCreateValue(options).GetOrAdd(type, _ =>
         {
             var check = new JsonContractCheck(options, refusesCultures: false, application: []);
             check.CheckType(type, "");
-            return check is { problems: [], hasUnprovenMembers: false } && options.ReferenceHandler is null;
+            var restoresAllMembers = check is { problems: [], hasUnprovenMembers: false } && options.ReferenceHandler is null;
+            return !restoresAllMembers ? CopyCheck.Content : check.hasConverters ? CopyCheck.EqualsOrContent : CopyCheck.None;
         });
 
     /// <summary>Returns one text for each derived type that lacks its attribute, from the type's assembly and from another one.</summary>
@@ -123,6 +126,7 @@ internal sealed class JsonContractCheck
             else if (LanguageExtConverters.Contains(contract.Converter)) CheckLanguageExt(contract, path);
             else if (CollectionConverters.Contains(contract.Converter))
                 CheckItems(contract, type.GenericTypeArguments is [var key, _] ? key : null, type.GenericTypeArguments[^1], path);
+            else hasConverters |= !isBuiltIn && !IsOwn(contract.Converter);
         }
         catch (TypeNotKeptException failure)
         {
@@ -133,6 +137,10 @@ internal sealed class JsonContractCheck
             problems.Add($"{path} cannot be read back: use another type, or add a JsonConverter ({failure.Message})");
         }
     }
+
+    /// <summary>Returns whether a converter belongs to a package of RxRaft. Any other may round or shorten a value.</summary>
+    private static bool IsOwn(JsonConverter converter) =>
+        converter.GetType().Assembly.GetName().Name is "RxRaft" or "RxRaft.Core" or "RxRaft.Coordination" or "RxRaft.Orleans";
 
     /// <summary>Explains why System.Text.Json cannot restore a type that it writes as a whole; null if it can.</summary>
     private static string? FindUnsupported(Type type) =>
@@ -261,12 +269,17 @@ internal sealed class JsonContractCheck
         var unrestored = members.Where(member => !restored.Any(property => member.HasName(GetName(property)))).ToList();
         hasUnprovenMembers |= !unrestored.TrueForAll(member => IsSetForError(contract.Type, member))
             || restored.Exists(property => StoredMembers.MayBeLost(contract, property));
+        hasConverters |= restored.Exists(property => property.CustomConverter is { } converter && !IsOwn(converter));
+
+        problems.AddRange(unrestored.Where(member => member.IsIgnoredByJson).Select(member =>
+            $"{path}.{member.Name} has [JsonIgnore], so its value would be lost: remove that attribute, and give "
+            + $"HTTP responses a type of their own{OrIgnore}"));
 
         // A callback or a hand-written setter can fill any field.
         if (contract.OnDeserialized is not null
             || restored.Any(property => !members.Any(member => member.HasName(GetName(property))))) return;
 
-        foreach (var member in unrestored)
+        foreach (var member in unrestored.Where(member => !member.IsIgnoredByJson))
             if (FindLoss(contract.Type, member, parameters.Length > 0, restored.Count == 0) is { } loss)
                 problems.Add($"{path}.{member.Name} {loss}");
     }

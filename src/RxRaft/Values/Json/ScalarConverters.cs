@@ -4,24 +4,6 @@ using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
-/// <summary>Converts a local time to UTC. System.Text.Json would read it in the time zone of each node.</summary>
-internal sealed class UtcDateTimeConverter : JsonConverter<DateTime>
-{
-    public override DateTime Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        ToUtcIfLocal(reader.GetDateTime());
-
-    public override void Write(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) =>
-        writer.WriteStringValue(ToUtcIfLocal(value));
-
-    public override DateTime ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        ToUtcIfLocal(base.ReadAsPropertyName(ref reader, typeToConvert, options));
-
-    public override void WriteAsPropertyName(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) =>
-        base.WriteAsPropertyName(writer, ToUtcIfLocal(value), options);
-
-    private static DateTime ToUtcIfLocal(DateTime time) => time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : time;
-}
-
 /// <summary>Keeps the white space and the escape sequences of a JSON value, which its <c>ToString</c> shows.</summary>
 internal sealed class RawJsonConverter : JsonConverter<JsonElement>
 {
@@ -64,6 +46,7 @@ internal sealed class OptionalJsonConverter : JsonConverter<JsonElement?>
             return;
         }
 
+        MessageNotes.RequireMark();
         writer.WriteStartArray();
         writer.WriteStringValue(Label);
         raw.Write(writer, element, options);

@@ -11,16 +11,21 @@ namespace RxRaft;
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.GeneratedList)]
 internal static class StateJson
 {
-    /// <summary>A state must hold the deepest command, 64 levels, below its own members and with the labels of its collections.</summary>
-    private const int DefaultStateDepth = 256;
-
     /// <summary>Options cache the contracts of their types, which are expensive to create.</summary>
-    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> ForMessages = [], ForStates = [];
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Plain = [], ForMessages = [], ForStates = [],
+        ForRequests = [], ForAnswers = [];
 
     /// <summary>Returns an extended copy. The converters of the given options take precedence.</summary>
-    /// <param name="isForState">Whether to write all that a state machine can observe of a value, even if that needs unusual JSON.</param>
-    public static JsonSerializerOptions Extend(JsonSerializerOptions options, bool isForState) =>
-        (isForState ? ForStates : ForMessages).GetOrAdd(Freeze(options), CreateCopy, isForState);
+    public static JsonSerializerOptions Extend(JsonSerializerOptions options, JsonForm form)
+    {
+        var copies = form == JsonForm.State ? ForStates : form == JsonForm.Message ? ForMessages : Plain;
+        return copies.GetOrAdd(Freeze(options), CreateCopy, form);
+    }
+
+    /// <summary>Returns the options that read the values of a source, given the result of <see cref="Extend"/>.</summary>
+    public static JsonSerializerOptions Restrict(JsonSerializerOptions extended, ValueSource source) => source == ValueSource.Storage
+        ? extended
+        : (source == ValueSource.Request ? ForRequests : ForAnswers).GetOrAdd(extended, CreateStrictCopy, source);
 
     /// <summary>Returns options that can no longer change: these themselves, a copy, or for null the default ones.</summary>
     public static JsonSerializerOptions Freeze(JsonSerializerOptions? options)
@@ -36,10 +41,10 @@ internal static class StateJson
         options.PropertyNamingPolicy?.ConvertName(name) ?? name;
 
     /// <summary>Adds support for tuples, typed keys and the types of LanguageExt to options.</summary>
-    /// <param name="writesKinds">See <see cref="CollectionConverters"/>.</param>
-    public static void AddTypes(JsonSerializerOptions options, bool writesKinds)
+    /// <param name="form">That of the collections.</param>
+    public static void AddTypes(JsonSerializerOptions options, JsonForm form)
     {
-        var collections = new CollectionConverters(writesKinds);
+        var collections = new CollectionConverters(form);
         options.Converters.Add(new LanguageExtConverters());
         options.Converters.Add(new ResultConverters());
         options.Converters.Add(new ErrorConverter());
@@ -54,11 +59,13 @@ internal static class StateJson
             .WithAddedModifier(collections.AdaptProperties);
     }
 
-    private static JsonSerializerOptions CreateCopy(JsonSerializerOptions options, bool isForState)
+    private static JsonSerializerOptions CreateCopy(JsonSerializerOptions options, JsonForm form)
     {
+        var copy = new JsonSerializerOptions(options) { Converters = { new DateTimeConverter(form) } };
+        if (copy.MaxDepth == 0) copy.MaxDepth = ValueDepth.Default;
+
         // A converter begins a new scope of references, and the JSON of references could not be told from that of labels.
-        var copy = new JsonSerializerOptions(options) { Converters = { new UtcDateTimeConverter() } };
-        AddTypes(copy, writesKinds: isForState && options.ReferenceHandler is null);
+        AddTypes(copy, options.ReferenceHandler is null ? form : JsonForm.Plain);
 
         foreach (var converter in options.Converters.Where(converter => EnumNames.Replaces(converter.GetType())))
             copy.Converters.Remove(converter);
@@ -68,16 +75,28 @@ internal static class StateJson
         copy.TypeInfoResolver = copy.TypeInfoResolver!
             .WithAddedModifier(RejectUnknownDerivedTypes)
             .WithAddedModifier(StoredMembers.Configure);
-        if (isForState)
+        if (form == JsonForm.Message) copy.TypeInfoResolver = copy.TypeInfoResolver.WithAddedModifier(CollectionConverters.NoteComparers);
+        if (form == JsonForm.State) copy.RespectNullableAnnotations = false;        // a later release may have made a member nullable
+        if (form != JsonForm.Plain)
         {
-            copy.RespectNullableAnnotations = false;        // a later release may have made a member nullable
-            if (copy.MaxDepth == 0) copy.MaxDepth = DefaultStateDepth;
             copy.Converters.Add(new ExactStringConverter());
             copy.Converters.Add(new ExactCharConverter());
             copy.Converters.Add(new RawJsonConverter());
             copy.Converters.Add(new OptionalJsonConverter());
         }
 
+        copy.MakeReadOnly();
+        return copy;
+    }
+
+    private static JsonSerializerOptions CreateStrictCopy(JsonSerializerOptions extended, ValueSource source)
+    {
+        var copy = new JsonSerializerOptions(extended);
+        if (source == ValueSource.Request) copy.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
+        else copy.TypeInfoResolver = copy.TypeInfoResolver!.WithAddedModifier(StoredMembers.RequireWrittenMembers);
+
+        var times = copy.Converters.OfType<DateTimeConverter>().First();
+        copy.Converters[copy.Converters.IndexOf(times)] = times.ForOtherMachines();
         copy.MakeReadOnly();
         return copy;
     }

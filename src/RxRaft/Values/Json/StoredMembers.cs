@@ -19,6 +19,8 @@ namespace RxRaft;
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.GeneratedList)]
 internal static class StoredMembers
 {
+    private static readonly Func<object, object?, bool> AlwaysWritten = static (_, _) => true;
+
     public static void Configure(JsonTypeInfo contract)
     {
         if (contract.Kind != JsonTypeInfoKind.Object) return;
@@ -30,7 +32,8 @@ internal static class StoredMembers
         foreach (var property in contract.Properties.Where(property => property is { Get: not null, IsExtensionData: false }))
         {
             var isComputed = property is { Set: null, AssociatedParameter: null } && !JsonContractCheck.IsPopulated(contract, property);
-            if (isComputed) property.Get = null;
+            if (IsCache(property)) (property.Get, property.Set, property.IsRequired) = (null, null, false);
+            else if (isComputed) property.Get = null;
             else Configure(contract, property);
         }
 
@@ -38,6 +41,20 @@ internal static class StoredMembers
         var storedNames = contract.Properties.Where(property => property.Get is not null).Select(property => property.Name).ToHashSet();
         foreach (var twin in contract.Properties.Where(property => property.Get is null && storedNames.Contains(property.Name)).ToList())
             contract.Properties.Remove(twin);
+    }
+
+    /// <summary>Requires each member that every value has in its JSON. The default of a missing one would be an invented value.</summary>
+    public static void RequireWrittenMembers(JsonTypeInfo contract)
+    {
+        foreach (var property in contract.Properties.Where(property => property is { Get: not null, IsExtensionData: false }))
+        {
+            var isAlwaysWritten = (property.ShouldSerialize ?? AlwaysWritten) == AlwaysWritten && !MayBeLost(contract, property);
+            if (!isAlwaysWritten || GetLevels(property) != FeatureLevelAttribute.Always) continue;
+            if (property.Set is null && property.AssociatedParameter is null) continue;     // it is populated
+
+            property.Set ??= static (_, _) => { };
+            property.IsRequired = true;
+        }
     }
 
     public static FeatureLevelAttribute GetLevels(JsonPropertyInfo property) =>
@@ -91,7 +108,7 @@ internal static class StoredMembers
         }
         else if (IgnoresDefault(contract, property) || GetIgnoreCondition(contract, property) == JsonIgnoreCondition.WhenWriting)
         {
-            property.ShouldSerialize = static (_, _) => true;
+            property.ShouldSerialize = AlwaysWritten;
         }
 
         if (isOmitted || GetLevels(property) != FeatureLevelAttribute.Always) property.IsRequired = false;
@@ -101,6 +118,9 @@ internal static class StoredMembers
         // Nullable annotations are not part of a contract, so another release may write null. They are enforced only for writing.
         if (GetZero(property) is null) property.IsSetNullable = true;
     }
+
+    private static bool IsCache(JsonPropertyInfo property) =>
+        property.AttributeProvider?.IsDefined(typeof(RaftCacheAttribute), inherit: true) == true;
 
     /// <remarks><see cref="JsonSerializerOptions.RespectRequiredConstructorParameters"/> would also demand nullable ones.</remarks>
     private static bool IsRequiredParameter(JsonPropertyInfo property) =>

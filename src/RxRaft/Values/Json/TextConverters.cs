@@ -41,6 +41,7 @@ internal sealed class ExactStringConverter : JsonConverter<string>
             else escaped.Append(text[i]);
         }
 
+        if (escaped.Length > text.Length) MessageNotes.RequireMark();
         return escaped.ToString();
     }
 

@@ -37,7 +37,8 @@ internal static class UnwritableParts
         }
     }
 
-    private static IEnumerable<(string Name, object? Value, Type Type)> GetParts(object value)
+    /// <summary>Returns the members and items of a value, each with its name in a path, and its declared type.</summary>
+    public static IEnumerable<(string Name, object? Value, Type Type)> GetParts(object value)
     {
         (value, var shape) = ValueShape.Of(value);
         foreach (var member in shape.Members) yield return ($".{member.Name}", member.Read(value), member.Type);

@@ -125,15 +125,12 @@ public sealed class DeterminismCheckTests
         Set(9, 8), (state, key) => (state.Add('h' - key[0]), NumberInOrderOfCalls(state))));
 
     [Fact]
-    public void Number_that_is_formatted_by_the_culture_is_reported_in_the_state_only()
-    {
-        Assert.Matches("different state under another culture", Run("", (_, _) => (1.5.ToString(CultureInfo.CurrentCulture), 0)));
-        Assert.Null(Run("", (state, _) => (state, 1.5.ToString(CultureInfo.CurrentCulture))));
-    }
+    public void Formats_and_case_of_the_current_culture_pass_because_it_is_the_invariant_one() =>
+        Assert.Null(Run("", (_, _) => (1.5.ToString(CultureInfo.CurrentCulture) + "i".ToUpper(CultureInfo.CurrentCulture), 0)));
 
     [Fact]
     public void Strings_that_are_sorted_by_the_culture_are_reported() =>
-        Assert.Matches("different state under another culture", Run("", (_, _) => ("m x".Split().Order().First(), 0)));
+        Assert.Matches("different state on a machine that sorts", Run("", (_, _) => ("m x".Split().Order().First(), 0)));
 
     [Fact]
     public void Collection_that_a_command_creates_without_a_comparer_is_reported() => Assert.Matches(

@@ -28,7 +28,7 @@ public sealed class ContractCheckTests
 
     [Fact]
     public void Error_names_the_class_of_the_application_within_a_wrapper() =>
-        Assert.Contains("types of DelegateStateMachine", GetRefusal(new VerifiedCommands<Noted>(WithoutLevel)), StringComparison.Ordinal);
+        Assert.Contains("types of DelegateStateMachine", GetRefusal(new Wrapper(WithoutLevel)), StringComparison.Ordinal);
 
     [Fact]
     public void Code_of_the_error_accepts_the_difference_and_the_cluster_records_it()
@@ -163,4 +163,6 @@ public sealed class ContractCheckTests
     private sealed record Careless(int Value, [FeatureLevel(Added = 2)] string Note);
 
     private sealed record Audited(int Value, [FeatureLevel(Added = 2)] ImmutableList<string>? Audit = null);
+
+    private sealed class Wrapper(RaftStateMachine<Noted> inner) : StateMachineWrapper<Noted>(inner);
 }

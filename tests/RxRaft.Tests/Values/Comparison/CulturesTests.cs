@@ -9,7 +9,7 @@ using LanguageExt.ClassInstances;
 
 namespace RxRaft.Tests;
 
-/// <summary>A node does not start with a state that would behave differently on a machine with another culture or time zone.</summary>
+/// <summary>A node does not start with a state that would behave differently on a machine with another culture.</summary>
 public sealed class CulturesTests
 {
     private const string ByCulture = "by culture, which differs between machines: ";
@@ -84,10 +84,7 @@ public sealed class CulturesTests
         Assert.Null);
 
     [Fact]
-    public void Local_time_is_refused() => Assert.EndsWith(
-        "state.Value is a local time, which depends on the time zone of the machine: use UTC, or a DateTimeOffset",
-        Start(new Box<DateTime>(DateTime.UnixEpoch.ToLocalTime())),
-        StringComparison.Ordinal);
+    public void Local_time_is_stored() => Assert.Null(Start(new Box<DateTime>(new(2027, 3, 1, 0, 0, 0, DateTimeKind.Local))));
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]

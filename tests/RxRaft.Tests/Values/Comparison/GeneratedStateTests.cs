@@ -81,7 +81,7 @@ public sealed class GeneratedStateTests(ITestOutputHelper output)
     {
         null => "null",
         string text => $"'{text}'",
-        DateTime time => $"{time.Ticks} {time.Kind} {(time.Kind == DateTimeKind.Local ? Guid.NewGuid() : "")}",    // in any time zone
+        DateTime time => $"{time.Ticks} {time.Kind}",
         DateTimeOffset time => time.ToString("O", CultureInfo.InvariantCulture),
         JsonElement json => json.GetRawText(),
         IFormattable number => number.ToString(null, CultureInfo.InvariantCulture),

@@ -4,7 +4,6 @@ using System.Collections.Immutable;
 using System.Collections.ObjectModel;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 
 namespace RxRaft.Tests;
 
@@ -22,7 +21,7 @@ public sealed class MutableTypesTests
     [InlineData(typeof(Names), "state has the type Names: use ImmutableList")]
     [InlineData(typeof(Shape), "(state as Circle).Radius has a setter: use init instead of set")]
     [InlineData(typeof(Choice<int>), "(state as Many`1).Items has the type List: use ImmutableList")]
-    [InlineData(typeof(Counter), "state.count can be assigned: make its field readonly, or mark it with [JsonIgnore] if it is a cache")]
+    [InlineData(typeof(Counter), "state.count can be assigned: make its field readonly, or mark it with [RaftCache] if it is a cache")]
     public void Mutable_part_is_named_with_its_replacement(Type type, string problem) =>
         Assert.Equal(problem, Assert.Single(MutableTypes.FindProblems(type, "state")));
 
@@ -48,7 +47,7 @@ public sealed class MutableTypesTests
 
     private sealed record Holder<T>(T Value);
 
-    private sealed record Tree(ImmutableList<Tree> Children, [property: JsonIgnore] int[]? Cache);
+    private sealed record Tree(ImmutableList<Tree> Children, [property: RaftCache] int[]? Cache);
 
     private record struct Point(int X);
 

@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using System.Linq;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 
 namespace RxRaft.Tests;
 
@@ -137,7 +136,7 @@ public sealed class ValueDigestTests
 
         public Lazy<string> Path { get; } = new(() => Address.AbsolutePath);
 
-        [JsonIgnore]
+        [RaftCache]
         public int Ignored { get; init; }
     }
 

@@ -63,7 +63,7 @@ public sealed class JsonContractCheckTests
 
     private static IReadOnlyList<string> FindProblems(Type type, JsonSerializerOptions? options = null) =>
         JsonContractCheck.FindProblems(
-            type, StateJson.Extend(options ?? JsonSerializerOptions.Default, isForState: true), "x", refusesCultures: true);
+            type, StateJson.Extend(options ?? JsonSerializerOptions.Default, JsonForm.State), "x", refusesCultures: true);
 
     private sealed class Entity(int id)
     {
@@ -130,7 +130,7 @@ public sealed class JsonContractCheckTests
 
         public required string Name { get; init; }
 
-        [JsonIgnore]
+        [RaftCache]
         public IComparable? Ignored { get; private set; }
 
         [JsonInclude]

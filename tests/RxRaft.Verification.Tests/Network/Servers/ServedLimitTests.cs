@@ -155,7 +155,10 @@ public sealed class ServedLimitTests
             Line.Greet(client.Host, cluster.Leader, hello => (hello.IsClient, hello.ClientVersion) = (true, version));
         world.Run(50);
         var clients = cluster.Leader.Transport.Clients;
-        var shipped = new ClientVersion(ProgramVersion.Application, ProgramVersion.OfApplication, ProgramVersion.OfLibrary, 2, 3);
+        var shipped = new ClientVersion(ProgramVersion.Application, ProgramVersion.OfApplication, ProgramVersion.OfLibrary, 2, 3)
+        {
+            ReadsExactJson = true,
+        };
         var counts = clients.CountVersions();
         world.Check(counts[shipped] == 1 && counts[new("é_~!", "unknown", "1_", 0, 0)] == 2, "Operators see the versions");
         world.Check(

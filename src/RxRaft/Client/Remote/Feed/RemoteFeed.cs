@@ -127,7 +127,7 @@ internal sealed class RemoteFeed<TState>(RequestSender sender, IStateMachine<TSt
 
         try
         {
-            return (stateMachine.ResultSerializer.Deserialize(change.Result).Value, null);
+            return (stateMachine.ResultSerializer.ReadAnswer(change.Result).Value, null);
         }
         catch (Exception failure)
         {
@@ -140,7 +140,7 @@ internal sealed class RemoteFeed<TState>(RequestSender sender, IStateMachine<TSt
     {
         try
         {
-            return serializer.Deserialize(bytes);
+            return serializer.ReadAnswer(bytes);
         }
         catch (Exception failure)
         {

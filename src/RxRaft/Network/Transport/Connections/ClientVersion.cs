@@ -21,6 +21,9 @@ internal sealed record ClientVersion(
     public IReadOnlyList<StateMachineSupport> StateMachines { get; init => field = value.ToValueList(); } =
         ValueList<StateMachineSupport>.Empty;
 
+    /// <summary>Whether it reads <see cref="JsonForm.Message"/>. Any other client gets plain JSON.</summary>
+    public bool ReadsExactJson { get; init; }
+
     /// <summary>Describes this process as a client of some state machines.</summary>
     public static ClientVersion Of(IReadOnlyList<StateMachineSupport> stateMachines)
     {
@@ -30,6 +33,7 @@ internal sealed record ClientVersion(
             main?.MinFeatureLevel ?? 0, main?.MaxFeatureLevel ?? 0)
         {
             StateMachines = [.. stateMachines.Where(machine => machine.Name != StateMachineLevel.Main)],
+            ReadsExactJson = true,
         };
     }
 
@@ -38,6 +42,7 @@ internal sealed record ClientVersion(
         Math.Max(0, proto.MinFeatureLevel), Math.Max(0, proto.MaxFeatureLevel))
     {
         StateMachines = MetadataEncoding.FromProto(proto.StateMachines ?? new()),
+        ReadsExactJson = proto.ReadsExactJson,
     };
 
     public Proto.ClientVersion ToProto() => new()
@@ -48,6 +53,7 @@ internal sealed record ClientVersion(
         MinFeatureLevel = MinFeatureLevel,
         MaxFeatureLevel = MaxFeatureLevel,
         StateMachines = StateMachines is [] ? null : MetadataEncoding.ToProto(StateMachines),
+        ReadsExactJson = ReadsExactJson,
     };
 
     /// <summary>Allows no character that could control a terminal, reverse a line, or look like another column of a table.</summary>

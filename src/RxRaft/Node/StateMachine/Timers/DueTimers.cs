@@ -208,9 +208,10 @@ internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, Clie
     {
         try
         {
-            var (node, prepared) = (view.State, PreparedCommand.Create(stateMachine, command, requests.Queue));
+            var node = view.State;
+            var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue).AllowLevel1(stateMachine.CommandSerializer, node);
             var maxBytes = node.Options.Limits.MaxCommandBytes;
-            return (prepared.Bytes, prepared.Bytes.Length > maxBytes
+            return (prepared.GetBytes(node), prepared.Bytes.Length > maxBytes
                 ? TextFormat.Invariant($"it has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {maxBytes}")
                 : prepared.FindLevelProblem(node, machineName));
         }

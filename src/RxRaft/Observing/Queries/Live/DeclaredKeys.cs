@@ -36,10 +36,12 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
     {
         try
         {
-            var keys = stateRules.SelectMany(rule => rule.GetKeys(before.State, after.State)).ToHashSet();
+            var keys = new System.Collections.Generic.HashSet<ChangeKey>();
+            using (InvariantScope.Enter()) keys.UnionWith(stateRules.SelectMany(rule => rule.GetKeys(before.State, after.State)));
             var isComplete = commandRules is [] || TryVisitCommands(before, after, (position, applied) =>
             {
                 var command = services.Feed.DecodeShared(position, applied.Bytes);
+                using var culture = InvariantScope.Enter();
                 foreach (var rule in commandRules) keys.UnionWith(rule.GetKeys(command, applied.Result));
             });
             return isComplete ? keys.SelectMany(key => index.GetValueOrDefault(key) ?? Enumerable.Empty<LiveResult>()).ToHashSet() : null;

@@ -48,6 +48,7 @@ internal sealed class LiveResult<TState, TArgument, TResult>(
 
     public override QueryValue? Evaluate(LogIndex index, object? state, bool needsValue)
     {
+        using var culture = InvariantScope.Enter();
         var result = read((TState)state!, argument);
         if (!needsValue && IsSameAsLatest(result)) return null;
 
@@ -58,7 +59,11 @@ internal sealed class LiveResult<TState, TArgument, TResult>(
         return hasChanged || needsValue ? value : null;
     }
 
-    public override byte[] ComputeBytes(object? state) => Serialize(read((TState)state!, argument));
+    public override byte[] ComputeBytes(object? state)
+    {
+        using var culture = InvariantScope.Enter();
+        return Serialize(read((TState)state!, argument));
+    }
 
     private bool IsSameAsLatest(TResult result) => largeResult is null
         ? SameValue.IsProven(smallResult, result)

@@ -35,7 +35,7 @@ internal sealed class QueryView<TState, TArgument, T>(RaftQuery<TState, TArgumen
 {
     public ImmutableArray<ViewItem> Items => [this];
 
-    public T Evaluate(TState state) => query.Read(state, argument);
+    public T Evaluate(TState state) => query.Evaluate(state, argument);
 
     public T Build(ReadOnlySpan<object?> results) => (T)results[0]!;
 
@@ -45,6 +45,9 @@ internal sealed class QueryView<TState, TArgument, T>(RaftQuery<TState, TArgumen
         return QueryCall.Create(query, argument, serializers.ForArgument(query));
     }
 
-    public override object? ReadResult(ReadOnlyMemory<byte> bytes, QuerySerializers serializers) =>
-        serializers.ForResult(query).Deserialize(bytes);
+    public override object? ReadResult(ReadOnlyMemory<byte> bytes, QuerySerializers serializers)
+    {
+        using var culture = InvariantScope.Enter();     // the node has written it so
+        return serializers.ForResult(query).ReadAnswer(bytes);
+    }
 }

@@ -1,0 +1,14 @@
+namespace RxRaft;
+
+/// <summary>How a value is compared with the copy that its bytes give, before these are used.</summary>
+internal enum CopyCheck
+{
+    /// <summary>The declarations show that the copy is right.</summary>
+    None,
+
+    /// <summary>For a converter or serializer of the application, which may write 1.50 as 1.5, or leave out a library's cache.</summary>
+    EqualsOrContent,
+
+    /// <summary>For a member that may be lost. <c>Equals</c> would not show that, because an entity compares only its id.</summary>
+    Content,
+}
