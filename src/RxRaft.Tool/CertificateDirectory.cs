@@ -30,9 +30,9 @@ internal sealed class CertificateDirectory(string directory, ClusterName cluster
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(pathLengthConstraint: 0));
         var authority = request.CreateSelfSigned(now - ClockTolerance, now.AddDays(AuthorityDays));
 
-        Directory.CreateDirectory(directory);
-        CreateFile(AuthorityKeyPath, key.ExportPkcs8PrivateKeyPem(), isSecret: true);
-        CreateFile(AuthorityPath, authority.ExportCertificatePem(), isSecret: false);
+        OwnerOnly.CreateDirectory(directory);
+        CreateFile(AuthorityKeyPath, key.ExportPkcs8PrivateKeyPem());
+        CreateFile(AuthorityPath, authority.ExportCertificatePem());
         return authority;
     }
 
@@ -82,8 +82,8 @@ internal sealed class CertificateDirectory(string directory, ClusterName cluster
         DateTimeOffset[] starts = [now - ClockTolerance, authority.NotBefore], ends = [now.AddDays(days), authority.NotAfter];
         using var certificate = request.Create(authority, starts.Max(), ends.Min(), RandomNumberGenerator.GetBytes(16));
         var issued = new IssuedCertificate(name, GetPath($"{file}.pem"), GetPath($"{file}.key"), certificate.NotAfter.ToUniversalTime());
-        ReplaceFile(issued.PrivateKeyPath, key.ExportPkcs8PrivateKeyPem(), isSecret: true);
-        ReplaceFile(issued.CertificatePath, certificate.ExportCertificatePem(), isSecret: false);
+        ReplaceFile(issued.PrivateKeyPath, key.ExportPkcs8PrivateKeyPem());
+        ReplaceFile(issued.CertificatePath, certificate.ExportCertificatePem());
         return issued;
     }
 
@@ -98,19 +98,17 @@ internal sealed class CertificateDirectory(string directory, ClusterName cluster
     private string GetPath(string name) => Path.GetFullPath(Path.Combine(directory, name));
 
     /// <summary>Renames a complete file, because a running node may be reading the old one.</summary>
-    private static void ReplaceFile(string path, string text, bool isSecret)
+    private static void ReplaceFile(string path, string text)
     {
         var temporary = path + ".new";
         FileSharing.RetryChange(() => File.Delete(temporary));
-        CreateFile(temporary, text, isSecret);
+        CreateFile(temporary, text);
         FileSharing.RetryChange(() => File.Move(temporary, path, overwrite: true));
     }
 
-    private static void CreateFile(string path, string text, bool isSecret)
+    private static void CreateFile(string path, string text)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (isSecret && !OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using var file = new StreamWriter(path, options);
+        using var file = new StreamWriter(OwnerOnly.OpenFile(path, FileMode.CreateNew, FileAccess.Write, FileShare.Read));
         file.Write(text + "\n");                                        // so that cat makes a valid bundle of two files
     }
 }

@@ -59,7 +59,7 @@ public sealed class Journal : IDisposable
         ArgumentException.ThrowIfNullOrWhiteSpace(directory);
         try
         {
-            System.IO.Directory.CreateDirectory(directory);
+            OwnerOnly.CreateDirectory(directory);
             return Open(RealFileSystem.OpenOrCreate(directory), options ?? JournalOptions.Default);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or StorageUnusableException)

@@ -46,7 +46,7 @@ internal sealed class RealFileSystem : IFileSystem
 
         try
         {
-            if (!System.IO.Directory.Exists(path)) CreateDirectory(path);
+            if (!System.IO.Directory.Exists(path)) CreateDirectory(path, OwnerOnly.CreateDirectory);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -134,7 +134,7 @@ internal sealed class RealFileSystem : IFileSystem
             if (Access is FileAccess.Read) return File.Exists(GetPath(name)) ? File.OpenHandle(GetPath(name)) : Disposable.Empty;
             if (NewFileOwner is not null && !File.Exists(GetPath(name))) Create(name).Dispose();
 
-            return File.OpenHandle(GetPath(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return OwnerOnly.OpenFile(GetPath(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException exception) when (exception.HResult == (IsUnix ? Libc.WouldBlockError : FileSharing.Violation))
         {
@@ -143,11 +143,11 @@ internal sealed class RealFileSystem : IFileSystem
     }
 
     /// <summary>Creates a directory and its missing parents, and makes their names durable.</summary>
-    private static void CreateDirectory(string path)
+    private static void CreateDirectory(string path, Func<string, DirectoryInfo> create)
     {
         var parent = Path.GetDirectoryName(path);
-        if (parent is not null && !System.IO.Directory.Exists(parent)) CreateDirectory(parent);
-        System.IO.Directory.CreateDirectory(path);
+        if (parent is not null && !System.IO.Directory.Exists(parent)) CreateDirectory(parent, System.IO.Directory.CreateDirectory);
+        create(path);
         if (parent is not null) SyncNamesIn(parent);
     }
 
@@ -159,13 +159,15 @@ internal sealed class RealFileSystem : IFileSystem
     private RealFile OpenHandle(string name, FileMode mode, FileAccess access)
     {
         var path = GetPath(name);
-        var file = FileSharing.RetryOpen(() => File.OpenHandle(path, mode, access, FileShare.ReadWrite | FileShare.Delete));
-        if (mode is FileMode.CreateNew && NewFileOwner is { } owner) Libc.TrySetOwner(file, owner);
+        var file = FileSharing.RetryOpen(() => OwnerOnly.OpenFile(path, mode, access, FileShare.ReadWrite | FileShare.Delete));
+        if (mode is FileMode.CreateNew && NewFileOwner is { } owner) Libc.TrySetOwner(file.SafeFileHandle, owner);
         return new(file, path, OnRead, syncsOwner: NewFileOwner is not null);
     }
 
-    private sealed class RealFile(SafeFileHandle handle, string path, Action<int>? onRead, bool syncsOwner) : IFile
+    private sealed class RealFile(FileStream stream, string path, Action<int>? onRead, bool syncsOwner) : IFile
     {
+        private readonly SafeFileHandle handle = stream.SafeFileHandle;
+
         public long Length => RandomAccess.GetLength(handle);
 
         public int Read(Span<byte> destination, long offset)
@@ -187,6 +189,6 @@ internal sealed class RealFileSystem : IFileSystem
 
         public void DropCache() => Libc.TryDropCache(handle);
 
-        public void Dispose() => handle.Dispose();
+        public void Dispose() => stream.Dispose();
     }
 }
