@@ -27,6 +27,7 @@ internal static class HostingOptionsValidation
             .Choose(FindDurationProblem))
         .ConcatStrict(RequestTimeouts.FindProblem(options.RequestTimeout))
         .ConcatStrict(options.BindingProblems)
+        .ConcatStrict(FindDirectoryProblem(nameof(options.DataDirectory), options.DataDirectory))
         .ConcatStrict(options.Storage.Problems.Map(problem => $"{nameof(options.Storage)}:{problem}"))
         .ConcatStrict(Optional(options.Journal).ToSeq().Bind(journal => FindJournalProblems(options, journal)));
 
@@ -44,7 +45,20 @@ internal static class HostingOptionsValidation
 
     private static Seq<string> FindJournalProblems(RaftOptions options, RaftJournalOptions journal) =>
         FindJournalDirectoryProblem(options, journal.Directory).ToSeq().ConcatStrict(journal.Problems)
+            .ConcatStrict(FindDirectoryProblem(nameof(journal.Directory), journal.Directory))
             .Map(problem => $"{nameof(options.Journal)}:{problem}");
+
+    /// <remarks>Not in the binder, because a path that is set in code often comes from the environment too.</remarks>
+    private static Option<string> FindDirectoryProblem(string name, string? path)
+    {
+        if (path is null || TypedPath.FindProblem(path) is not { } problem) return None;
+
+        var sentence = $"{name} is {TypedText.Quote(path)}, {problem}";
+        if (!Directory.Exists(path)) return sentence;
+
+        var literal = TypedText.Quote(Path.GetFullPath(path));
+        return $"{sentence}. An earlier start may have put its files into {literal}: first move them to the directory that you mean";
+    }
 
     private static Option<string> FindJournalDirectoryProblem(RaftOptions options, string directory) =>
         directory.Length == 0 ? "Directory is '': the journal needs its own directory"
