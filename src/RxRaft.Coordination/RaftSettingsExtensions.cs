@@ -33,7 +33,8 @@ public static class RaftSettingsExtensions
     /// <para>
     /// This method replaces the default <see cref="IOptionsFactory{TOptions}"/>, so that options see whole changes, and the default
     /// <see cref="IOptionsMonitor{TOptions}"/>, so that a reload of the settings never makes options throw. It also replaces the default
-    /// <see cref="IOptions{TOptions}"/>, so that options never keep the values of a change that was only being validated.
+    /// <see cref="IOptions{TOptions}"/>, so that options which are read before the start still get the settings, and never keep the values
+    /// of a change that was only being validated.
     /// </para>
     /// </remarks>
     public static RaftBuilder AddSettings(
@@ -47,15 +48,16 @@ public static class RaftSettingsExtensions
         if (services.Any(service => service.ServiceType == typeof(RaftSettings)))
             throw new InvalidOperationException("AddSettings was called twice: an application has the settings of one cluster");
 
-        services.AddSingleton(_ => new SettingsProvider(sections ?? []));
+        services.AddSingleton(provider => CreateSource(sections ?? [], FindManager(provider, configuration)));
         services.AddOptions().AddTransient(typeof(OptionsCreator<>));
         ReplaceDefault(services, ServiceDescriptor.Transient(typeof(IOptionsFactory<>), typeof(SettingsOptionsFactory<>)));
         ReplaceDefault(services, ServiceDescriptor.Singleton(typeof(IOptionsMonitor<>), typeof(SettingsOptionsMonitor<>)));
         ReplaceDefault(services, ServiceDescriptor.Singleton(typeof(IOptions<>), typeof(SettingsOptions<>)));
         services.AddSingleton(provider => new SettingsValidator(provider, services, provider.GetRequiredService<SettingsProvider>()));
         services.AddSingleton(provider => new SettingsCalls(GetClient(provider), GetValidator(provider), CreateLogger(provider)));
+        services.AddSingleton<SettingsProgress>();
         services.AddSingleton(provider =>
-            new RaftSettings(GetClient(provider), GetCalls(provider), provider.GetRequiredService<RaftProcess>()));
+            new RaftSettings(GetClient(provider), GetCalls(provider), GetProgress(provider), provider.GetRequiredService<RaftProcess>()));
         services.AddSingleton(provider => CreateLoader(provider, configuration, startTimeout));
         services.AddHostedService(provider => provider.GetRequiredService<SettingsLoader>());
         services.AddHealthChecks().AddCheck<SettingsLoader>("raft-settings", HealthStatus.Unhealthy, ["ready"]);
@@ -76,6 +78,8 @@ public static class RaftSettingsExtensions
 
     private static SettingsCalls GetCalls(IServiceProvider services) => services.GetRequiredService<SettingsCalls>();
 
+    private static SettingsProgress GetProgress(IServiceProvider services) => services.GetRequiredService<SettingsProgress>();
+
     private static ILogger CreateLogger(IServiceProvider services) =>
         services.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
 
@@ -84,23 +88,35 @@ public static class RaftSettingsExtensions
     private static IRaftClient<SettingsState> GetClient(IServiceProvider services) =>
         services.GetRequiredService<IRaftClient<SettingsState>>();
 
+    private static IConfigurationManager? FindManager(IServiceProvider services, IConfigurationManager? chosen) =>
+        chosen ?? services.GetService<IConfiguration>() as IConfigurationManager;
+
+    /// <remarks>It joins the configuration before any options are created, so that it learns which keys they read.</remarks>
+    private static SettingsProvider CreateSource(string[] sections, IConfigurationManager? configuration)
+    {
+        var source = new SettingsProvider(sections);
+        configuration?.Add(source);
+        return source;
+    }
+
     private static SettingsLoader CreateLoader(IServiceProvider services, IConfigurationManager? configuration, TimeSpan? startTimeout)
     {
-        configuration ??= services.GetService<IConfiguration>() as IConfigurationManager ?? throw new InvalidOperationException(
+        configuration = FindManager(services, configuration) ?? throw new InvalidOperationException(
             "The configuration of this host takes no further source: use Host.CreateApplicationBuilder or WebApplication.CreateBuilder, "
             + "or pass a ConfigurationManager to AddSettings and bind your options to that manager");
         var provider = services.GetRequiredService<SettingsProvider>();
-        configuration.Add(provider);
+        if (configuration.Sources[^1] != provider) configuration.Add(provider);     // the application has added a source since
 
         var process = services.GetRequiredService<RaftProcess>();
-        return new(GetClient(services), provider, GetValidator(services), GetCalls(services), process, CreateLogger(services))
+        var logger = CreateLogger(services);
+        return new(GetClient(services), provider, GetValidator(services), GetCalls(services), GetProgress(services), process, logger)
         {
             StartTimeout = startTimeout,
-            IsSwitchedOff = ReadSwitch(configuration[SettingsKeys.IgnoreSwitch]),
+            IsSwitchedOff = ReadSwitch(TypedText.Unwrap(configuration[SettingsKeys.IgnoreSwitch] ?? "")),
         };
     }
 
-    private static bool ReadSwitch(string? text) => !string.IsNullOrEmpty(text)
+    private static bool ReadSwitch(string text) => text is not ""
         && (bool.TryParse(text, out var isOn) ? isOn : throw new InvalidOperationException(
             $"{SettingsKeys.IgnoreSwitch} is '{text}': use true or false"));
 }

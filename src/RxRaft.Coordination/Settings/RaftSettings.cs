@@ -7,7 +7,8 @@ namespace RxRaft.Coordination;
 
 /// <summary>Reads and changes the settings of the cluster. Inject it after <c>AddSettings</c>. Thread-safe.</summary>
 /// <remarks>
-/// A change reaches the configuration of each process, including this one, a moment after it is applied. <see cref="SettingsChange"/>
+/// When a call that changes settings returns, the configuration and the options of this process show the change, unless a listener of the
+/// configuration has made the call, or this process takes no changes. Other processes follow a moment later. <see cref="SettingsChange"/>
 /// describes the rules for keys and values. All settings together have at most 4,096 keys and 131,072 characters.
 /// </remarks>
 public sealed class RaftSettings
@@ -20,10 +21,11 @@ public sealed class RaftSettings
 
     private readonly IRaftClient<SettingsState> client;
     private readonly SettingsCalls calls;
+    private readonly SettingsProgress progress;
     private readonly RaftProcess process;
 
-    internal RaftSettings(IRaftClient<SettingsState> client, SettingsCalls calls, RaftProcess process) =>
-        (this.client, this.calls, this.process) = (client, calls, process);
+    internal RaftSettings(IRaftClient<SettingsState> client, SettingsCalls calls, SettingsProgress progress, RaftProcess process) =>
+        (this.client, this.calls, this.progress, this.process) = (client, calls, progress, process);
 
     /// <summary>A live query of all settings of the cluster. The rules of <c>IRaftClient.Observe</c> apply.</summary>
     public IObservable<IReadOnlyDictionary<string, string>> Values =>
@@ -41,8 +43,8 @@ public sealed class RaftSettings
 
     /// <summary>Applies a change atomically, and at most once.</summary>
     /// <exception cref="ArgumentException">
-    /// The options of this process or of a node reject a value, a key is invalid, or the settings would be too large. The message names
-    /// the key. Nothing has changed.
+    /// The options of this process or of a node reject a value or would misread it, a key is invalid, or the settings would be too large.
+    /// The message names the key. Nothing has changed.
     /// </exception>
     /// <exception cref="RaftRequestException">
     /// The change has timed out, or was rejected. If one of its conditions does not hold, the cause is
@@ -103,8 +105,17 @@ public sealed class RaftSettings
 
     private async Task<SettingsResult> ApplyAsync(SettingsCommand command, CancellationToken cancellationToken)
     {
+        var canWait = progress.CanWait;
         var result = await CheckAndProposeAsync(command, cancellationToken).ConfigureAwait(false);
-        return result.Outcome == SettingsOutcome.Invalid ? throw new ArgumentException(result.Reason) : result;
+        if (result.Outcome == SettingsOutcome.Invalid) throw new ArgumentException(result.Reason);
+        if (!canWait || result.Outcome != SettingsOutcome.Applied) return result;
+
+        // Without a revision of its own, the values were there already, but perhaps not in this process.
+        var revision = result.Revision > 0
+            ? result.Revision
+            : await client.ReadAsync(SettingsStateMachine.Revision, cancellationToken).ConfigureAwait(false);
+        await progress.WaitAsync(revision, cancellationToken).ConfigureAwait(false);
+        return result;
     }
 
     /// <remarks>Two changes may each be valid alone, and invalid together. So the one that comes second is tried again.</remarks>

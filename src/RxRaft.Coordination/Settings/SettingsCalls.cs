@@ -22,6 +22,7 @@ internal sealed class SettingsCalls(IRaftClient<SettingsState> client, SettingsV
     public async Task<string> FindProblemAsync(SettingsState state, SettingsCommand command, CancellationToken cancellationToken)
     {
         if (validator.FindProblem(state, command) is { } invalid) return Describe(invalid, invalid.Failure.Message);
+        if (MisreadSettings.FindProblem(validator, state, command) is { } misread) return misread;
         if (Remote is not { } remote) return "";
 
         return Encoding.UTF8.GetString((await remote.CallAsync(command, cancellationToken).ConfigureAwait(false)).Span);
@@ -43,7 +44,8 @@ internal sealed class SettingsCalls(IRaftClient<SettingsState> client, SettingsV
         }
 
         if (caller.Check(SettingsStateMachine.Instance.Name, isWrite: true) is { } refusal) return refusal;
-        if (validator.FindProblem(state, command) is not { } invalid) return System.Array.Empty<byte>();
+        if (validator.FindProblem(state, command) is not { } invalid)
+            return Encoding.UTF8.GetBytes(MisreadSettings.FindProblem(validator, state, command) ?? "");
 
         // Any other exception may quote what only the node should know, such as a file that the setup has read.
         logger.SettingsRefused(invalid.Failure, invalid.Key, invalid.Options);

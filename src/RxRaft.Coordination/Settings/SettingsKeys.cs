@@ -45,6 +45,10 @@ internal static class SettingsKeys
     public static bool IsInSection(string key, string section) =>
         key.StartsWith(section, StringComparison.OrdinalIgnoreCase) && (key.Length == section.Length || key[section.Length] == ':');
 
+    /// <summary>Whether a key matters to options that have read these keys and sections.</summary>
+    public static bool IsCoveredBy(string key, IReadOnlySet<string> readPaths) => GetPath(key).Any(readPaths.Contains)
+        || (FindReplacedSection(key) is { } section && readPaths.Any(path => IsInSection(path, section)));
+
     /// <summary>Returns <c>Limits</c> for <c>Limits:Orders:Max</c>.</summary>
     public static string GetTopSection(string key) => key.Split(':', 2)[0];
 

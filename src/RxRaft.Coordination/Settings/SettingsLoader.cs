@@ -15,7 +15,7 @@ namespace RxRaft.Coordination;
 /// <summary>Keeps the <see cref="SettingsProvider"/> current, holds back the start of the host until it is, and reports outages.</summary>
 internal sealed class SettingsLoader(
     IRaftClient<SettingsState> client, SettingsProvider provider, SettingsValidator validator,
-    SettingsCalls calls, RaftProcess process, ILogger logger)
+    SettingsCalls calls, SettingsProgress progress, RaftProcess process, ILogger logger)
     : IHostedLifecycleService, IHealthCheck, IDisposable
 {
     /// <summary>Each costs two dry runs. After an outage, the writers of the older changes no longer wait.</summary>
@@ -73,9 +73,12 @@ internal sealed class SettingsLoader(
             return;
         }
 
+        progress.Begin();
         subscription.Disposable = client.States
             .RetryRequests(process.LeaseScheduler, failure => obstacle = failure.Message)
             .Do(OnState)
+            .Do(state => progress.Advance(state.Revision))
+            .Finally(progress.Dispose)
             .Subscribe(_ => { }, loadedRevision.OnError, loadedRevision.OnCompleted);
 
         using var warnings = process.Time.CreateTimer(_ => logger.SettingsAwaited(obstacle), null, WarningInterval, WarningInterval);
@@ -201,7 +204,7 @@ internal sealed class SettingsLoader(
 
         var dryRun = validator.BindAll(state.Values);
         var invalid = validator.FindInvalid((accepted ?? SettingsState.Empty).Values, dryRun).FirstOrDefault();
-        if (invalid is null) Publish(state, dryRun);
+        if (invalid is null) Publish(state, dryRun, isStarting);
         else if (isStarting) FailStart(invalid);
         else Reject(invalid);
 
@@ -219,14 +222,14 @@ internal sealed class SettingsLoader(
         }
     }
 
-    private void Publish(SettingsState state, DryRun dryRun)
+    private void Publish(SettingsState state, DryRun dryRun, bool isStarting)
     {
         var broken = validator.FindInvalid(SettingsState.Empty.Values, dryRun).ToList();
         foreach (var one in FindNew(brokenOptions, broken)) logger.SettingsBecameInvalid(one.Failure, one.Key, one.Options);
         brokenOptions = broken;
         try
         {
-            provider.Publish(dryRun);
+            provider.Publish(dryRun, isStarting);
         }
         catch (AggregateException failure)
         {

@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
+using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Threading;
 using Microsoft.Extensions.Options;
 
@@ -28,15 +30,36 @@ internal sealed class SettingsOptionsFactory<[DynamicallyAccessedMembers(Dynamic
     }
 }
 
-/// <summary>The usual <see cref="IOptions{TOptions}"/>, except that it never keeps the values of a dry run.</summary>
+/// <summary>The usual <see cref="IOptions{TOptions}"/>, except that it keeps neither a dry run nor what precedes the settings.</summary>
+/// <remarks>The host creates all hosted services before it starts one, so their constructors run before the settings arrive.</remarks>
 internal sealed class SettingsOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>(
     SettingsProvider settings, IOptionsFactory<T> factory, IEnumerable<IOptionsChangeTokenSource<T>> sources)
     : IOptions<T> where T : class
 {
     private readonly Lock gate = new();
+
+    /// <summary>The keys and sections from which <see cref="early"/> was created.</summary>
+    private readonly System.Collections.Generic.HashSet<string> earlyPaths = new(SettingsKeys.Comparer);
+
     private volatile T? kept;
 
+    /// <summary>The instance from before the settings. Services may have stored it.</summary>
+    private T? early;
+
     public T Value => kept ?? Create();
+
+    /// <remarks>A native program cannot list the fields.</remarks>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A field that was trimmed has no reader")]
+    private static bool TryCopy(T from, T to)
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported || from.GetType() != to.GetType()) return false;
+
+        const BindingFlags OwnFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+        for (var type = to.GetType(); type is not null; type = type.BaseType)
+            foreach (var member in type.GetFields(OwnFields)) member.SetValue(to, member.GetValue(from));
+
+        return true;
+    }
 
     private T Create()
     {
@@ -49,7 +72,48 @@ internal sealed class SettingsOptions<[DynamicallyAccessedMembers(DynamicallyAcc
 
     private T CreateOnce()
     {
-        lock (gate) return kept ??= factory.Create(Options.DefaultName);
+        lock (gate)
+        {
+            if (kept is not null) return kept;
+
+            // The node runs before the settings arrive, and must keep the options with which it has started.
+            if (typeof(T) == typeof(RaftOptions)) return kept = factory.Create(Options.DefaultName);
+
+            // Before the second look at the settings, so that their arrival cannot fall between the two.
+            if (early is null && settings.First is null) settings.FirstPublished += OnFirstSettings;
+            if (settings.First is { } first) return kept = Complete(first);
+
+            early ??= CreateEarly();
+            settings.Record(earlyPaths);
+            return early;
+        }
+    }
+
+    private T CreateEarly()
+    {
+        using var pin = settings.PinAndRecord(earlyPaths);
+        return factory.Create(Options.DefaultName);
+    }
+
+    /// <summary>Returns the final instance. Once services run, they could see a half-changed one, so then it is another.</summary>
+    private T Complete(FirstSettings first)
+    {
+        if (early is not null && !first.Affect(earlyPaths)) return early;
+
+        var complete = factory.Create(Options.DefaultName);
+        return early is not null && first.IsBeforeStart && TryCopy(complete, early) ? early : complete;
+    }
+
+    private void OnFirstSettings()
+    {
+        try
+        {
+            _ = Value;
+        }
+        catch (Exception)
+        {
+            // The next reader tries again, and gets the exception.
+        }
     }
 }
 

@@ -5,10 +5,22 @@ using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<str
 
 namespace RxRaft.Coordination;
 
+/// <summary>The first settings that a process has taken from the cluster.</summary>
+/// <param name="IsBeforeStart">Whether they have arrived before any hosted service has started.</param>
+internal sealed record FirstSettings(SettingValues Values, bool IsBeforeStart)
+{
+    /// <summary>Whether options that have read these keys and sections may have missed a setting.</summary>
+    public bool Affect(IReadOnlySet<string> readPaths) =>
+        Values.Keys.Any(key => readPaths.Contains(SettingsProvider.RootPath) || SettingsKeys.IsCoveredBy(key, readPaths));
+}
+
 /// <summary>The settings of the cluster as a source of the configuration. Thread-safe.</summary>
 /// <param name="sections">Those that this process takes; empty for all.</param>
 internal sealed class SettingsProvider(string[] sections) : ConfigurationProvider, IConfigurationSource
 {
+    /// <summary>Stands for the list of all top sections among the paths that options have read.</summary>
+    public const string RootPath = "";
+
     /// <summary>The values from which this thread is binding options. Work that their setup starts must not inherit them.</summary>
     [ThreadStatic]
     private static Pin? pinned;
@@ -23,6 +35,20 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
 
     private IConfigurationRoot? root;
 
+    /// <summary>The id of the thread that runs the listeners; 0 if none does.</summary>
+    private volatile int publisher;
+
+    private volatile FirstSettings? first;
+
+    /// <summary>Raised once, before the listeners of the configuration run.</summary>
+    public event Action? FirstPublished;
+
+    /// <summary>Null until settings of the cluster are published.</summary>
+    public FirstSettings? First => first;
+
+    /// <summary>Whether this thread runs a listener of the configuration.</summary>
+    public bool IsInListener => publisher == Environment.CurrentManagedThreadId;
+
     /// <summary>Whether this thread is in the setup of options, and other options must come from the same values as those.</summary>
     /// <remarks>
     /// Otherwise a dry run would miss a rule between two types of options, or leave its values in the cache. And in a reload,
@@ -31,7 +57,7 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     public bool BypassesCaches => pinned is { } pin && pin.Owner == this && (pin.ReadPaths is not null || reloading is not null);
 
     /// <summary>Whether this thread sees values that are only tried, and may never be published.</summary>
-    public bool IsInDryRun => pinned is { ReadPaths: not null } pin && pin.Owner == this;
+    public bool IsInDryRun => pinned is { IsDryRun: true } pin && pin.Owner == this;
 
     /// <summary>Lets this thread see the published values again, for something that is kept.</summary>
     public static PinScope Unpin() => new(pin: null);
@@ -57,25 +83,29 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     }
 
     /// <summary>Replaces all values, and runs the listeners of the configuration if one has changed. One call at a time.</summary>
+    /// <param name="isStarting">Whether the start of the host waits for these values.</param>
     /// <exception cref="AggregateException">A listener has thrown. The others have run.</exception>
     /// <remarks>A reload creates all options again. Polly 8.9.1 then closes its open circuits, so none may be needless.</remarks>
-    public void Publish(DryRun accepted)
+    public void Publish(DryRun accepted, bool isStarting = false)
     {
         current = new(accepted.Values);
+        var isFirst = first is null;
+        first ??= new(accepted.Values, isStarting);
         if (SettingsState.FindChangedKeys(published, accepted.Values) is []) return;
 
         published = accepted.Values;
 
         // Microsoft.FeatureManagement 4.8.0 reads this property instead of calling TryGet, if it merges the flags of several sources.
         Data = current.Values.ToDictionary(pair => pair.Key, string? (pair) => pair.Value, SettingsKeys.Comparer);
-        reloading = accepted;
+        (reloading, publisher) = (accepted, Environment.CurrentManagedThreadId);
         try
         {
+            if (isFirst) FirstPublished?.Invoke();
             OnReload();
         }
         finally
         {
-            reloading = null;
+            (reloading, publisher) = (null, 0);
         }
     }
 
@@ -94,15 +124,24 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     /// <remarks>A binder reads one key at a time, so a change in between would give it a mix of old and new values.</remarks>
     public PinScope PinCurrentValues() => new(pinned?.Owner == this ? pinned : new(this, current, ReadPaths: null));
 
+    /// <summary>Like <see cref="PinCurrentValues"/>, and collects the keys and sections that the thread reads.</summary>
+    public PinScope PinAndRecord(ISet<string> readPaths) => new(new(this, pinned?.Owner == this ? pinned.View : current, readPaths));
+
+    /// <summary>Records that this thread has used options which were created from these keys and sections.</summary>
+    public void Record(IEnumerable<string> readPaths)
+    {
+        if (pinned?.Owner == this) pinned.ReadPaths?.UnionWith(readPaths);
+    }
+
     /// <summary>Lets this thread see other values.</summary>
     /// <param name="readPaths">Gets the keys and sections that the thread reads.</param>
-    public PinScope PinForDryRun(SettingValues values, ISet<string> readPaths) => new(new(this, new(values), readPaths));
+    public PinScope PinForDryRun(SettingValues values, ISet<string> readPaths) => new(new(this, new(values), readPaths, IsDryRun: true));
 
     /// <remarks>A source cannot remove the key of an earlier one. It can only give it the value null.</remarks>
     public override bool TryGet(string key, out string? value)
     {
         var view = Read(key);
-        return view.Values.TryGetValue(key, out value) || (view.HidesValueOf(key) && IsInEarlierSource(key));
+        return view.Values.TryGetValue(key, out value) || (view.HidesValueOf(key) && IsInOtherSource(key));
     }
 
     /// <remarks>An assignment to the configuration goes to all its sources. It must not make this process differ from the others.</remarks>
@@ -124,12 +163,11 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     {
         if (pinned is not { } pin || pin.Owner != this) return current;
 
-        if (path is not null) pin.ReadPaths?.Add(path);
+        pin.ReadPaths?.Add(path ?? RootPath);
         return pin.View;
     }
 
-    private bool IsInEarlierSource(string key) =>
-        root?.Providers.TakeWhile(source => source != this).Any(source => source.TryGet(key, out _)) ?? true;
+    private bool IsInOtherSource(string key) => root?.Providers.Any(source => source != this && source.TryGet(key, out _)) ?? true;
 
     /// <summary>Ends a pin, on the thread that has begun it.</summary>
     public readonly ref struct PinScope
@@ -141,8 +179,8 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
         public void Dispose() => pinned = outer;
     }
 
-    /// <param name="ReadPaths">Null outside a dry run.</param>
-    public sealed record Pin(SettingsProvider Owner, View View, ISet<string>? ReadPaths);
+    /// <param name="ReadPaths">Null if nobody needs them.</param>
+    public sealed record Pin(SettingsProvider Owner, View View, ISet<string>? ReadPaths, bool IsDryRun = false);
 
     /// <summary>Separates the marks of replaced sections from the values.</summary>
     public sealed class View(SettingValues all)

@@ -18,8 +18,7 @@ internal sealed record InvalidOptions(string Options, string Key, Exception Fail
 /// <param name="AreAllPathsKnown">False if no attempt has succeeded so far. One that fails may not have come to all its keys.</param>
 internal sealed record Binding(OptionsId Id, object? Instance, Exception? Failure, IReadOnlySet<string> ReadPaths, bool AreAllPathsKnown)
 {
-    public bool Reads(string key) => SettingsKeys.GetPath(key).Any(ReadPaths.Contains)
-        || (SettingsKeys.FindReplacedSection(key) is { } section && ReadPaths.Any(path => SettingsKeys.IsInSection(path, section)));
+    public bool Reads(string key) => SettingsKeys.IsCoveredBy(key, ReadPaths);
 }
 
 /// <summary>The attempts to create all options that follow the configuration.</summary>
