@@ -64,11 +64,14 @@ internal sealed class StateReader<TState>(StateMachineNode<TState> node) : State
         string[] spellings = argument is null ? [""] : [argument, $"\"{JsonEncodedText.Encode(argument)}\""];
         var calls = Array.ConvertAll(spellings, text => new QueryCall(query.Name, Encoding.UTF8.GetBytes(text), query));
         var problems = Array.ConvertAll(calls, node.Queries.FindProblem);
-        return Array.IndexOf(problems, null) is >= 0 and var readable
-            ? calls[readable]
-            : throw new BadHttpRequestException(argument is null
+        var readable = Array.IndexOf(problems, null);
+        if (readable < 0)
+            throw new BadHttpRequestException(argument is null
                 ? $"The query '{name}' needs an argument: a text, a number or JSON"
                 : problems[argument is ['{' or '[' or '"', ..] ? 0 : 1]!);
+
+        if (argument is not null) TypedArgument.RequireZones(calls[readable], node.Definition.JsonOptions);
+        return calls[readable];
     }
 
     public override async IAsyncEnumerable<JsonObject> ReadResultsAsync(

@@ -3,6 +3,7 @@ using System.Net.Http;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using RxRaft.Transport;
+using static RxRaft.Tool.TypedArguments;
 
 namespace RxRaft.Tool;
 
@@ -70,8 +71,6 @@ internal static class ConnectionOptions
     }
 
     private static bool IsUnprotected(Uri url) => url is { Scheme: "http", IsLoopback: false };
-
-    private static string? GetVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
     /// <summary>Returns the address of the status. Without a path, that is /raft.</summary>
     private static Uri ParseUrl(string text, string scheme) =>

@@ -43,12 +43,14 @@ internal static class Program
         };
         try
         {
+            args = TypedArguments.RemoveLineEnd(args);
             if (Array.IndexOf(args, "") is >= 0 and var empty)              // usually a variable that is not set
                 throw new ToolException(ExitCode.Usage, $"The value after '{args.ElementAtOrDefault(empty - 1) ?? root.Name}' is empty");
 
             var input = root.Parse(args is [] ? ["--help"] : args, new() { ResponseFileTokenReplacer = null });
             if (input.Errors.Count > 0) throw new ToolException(ExitCode.Usage, DescribeErrors(input, root));
 
+            TypedArguments.RequireLiteralPaths(input);
             return await input.InvokeAsync(
                 new() { Output = output, Error = errors, EnableDefaultExceptionHandler = false }, cancellationToken);
         }

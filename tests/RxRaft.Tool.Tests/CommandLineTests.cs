@@ -25,7 +25,34 @@ public sealed class CommandLineTests(SingleReplica fixture) : IClassFixture<Sing
     [InlineData("backup missing/file", "in an existing directory")]
     [InlineData("recover --data x --survivor 2", "id=term:index")]
     [InlineData("replay x --until never", "--until must be")]
+    [InlineData("certs --cluster a --node-ids 1 --out=~/tls", "--out is '~/tls', whose ~ no shell has replaced")]
+    [InlineData("restore a.backup --node 1 --data \"/data\"", "--data is '\"/data\"', whose quotes would be part of the name")]
+    [InlineData("backup ${BACKUPS}/shop --keep 3 --data x", "The file is '${BACKUPS}/shop', whose variable no shell has replaced")]
     public async Task Wrong_arguments_are_named(string line, string message) => (await Run(line.Split(' '))).Fails(ExitCode.Usage, message);
+
+    [Fact]
+    public async Task Path_that_exists_is_taken_literally()
+    {
+        var folder = Directory.CreateDirectory(replicas.GetPath(S3) + "'").FullName;
+
+        (await Run("certs", "--cluster", "a", "--node-ids", "1", "--out", folder)).Succeeds();
+
+        Assert.True(File.Exists(Path.Combine(folder, "node-1.pem")));
+    }
+
+    [Theory]
+    [InlineData("--help\r"), InlineData("--help \r")]
+    public async Task Line_of_a_script_may_end_as_on_Windows(string line) => (await Run(line.Split(' '))).Succeeds("Exit codes");
+
+    [Theory]
+    [InlineData("\"a,b\"\r", "a,b"), InlineData(" 'tls/ca.pem' ", "tls/ca.pem"), InlineData("\"\"", null)]
+    public void Variable_is_read_without_what_an_env_file_leaves_around_it(string text, string? expected)
+    {
+        const string Name = "RXRAFT_TYPED_TEST";
+        Environment.SetEnvironmentVariable(Name, text);
+
+        Assert.Equal(expected, TypedArguments.GetVariable(Name));
+    }
 
     [Fact]
     public async Task Help_lists_the_exit_codes() => (await Run()).Succeeds("6 outcome unknown");

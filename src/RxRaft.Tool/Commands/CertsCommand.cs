@@ -15,7 +15,12 @@ internal static class CertsCommand
         var nodes = new Option<string[]>("--node-ids") { Description = "The nodes to add or renew, such as 1,2,3." };
         var shared = new Option<bool>("--shared") { Description = "Give all these nodes one certificate, as a StatefulSet needs." };
         var clients = new Option<string[]>("--clients") { Description = "The clients and operators to add or renew, such as shop,ada." };
-        var folder = new Option<string>("--out") { Description = "The directory. An existing CA in it is reused.", Required = true };
+        var folder = new Option<string>("--out")
+        {
+            HelpName = "directory",
+            Description = "The directory. An existing CA in it is reused.",
+            Required = true,
+        };
         var days = new Option<ulong?>("--days") { Description = $"Days of validity. Default: {DefaultDays}.", CustomParser = ParseNumber };
         return new Command("certs", "Create a CA and TLS certificates.") { cluster, nodes, shared, clients, folder, days }
             .WithAction((input, output, _) =>

@@ -37,6 +37,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [InlineData("Bad::Key=1", "only ':' between its sections")]
     [InlineData("--iff=Mode", "neither an option nor key=value")]
     [InlineData("good=2", "given twice")]
+    [InlineData("Limits__MaxItems=20", "Write 'Limits:MaxItems'")]
     [InlineData("Limits:MaxItems=1,000", "'Limits:MaxItems' would be invalid for Limits")]
     public async Task Bad_argument_changes_nothing(string argument, string error)
     {

@@ -37,13 +37,29 @@ public sealed class ReadCommandTests : IAsyncDisposable
     {
         await StartAsync();
 
-        (await RunAsync("query", "cuont")).Fails(ExitCode.Usage, "The queries are: above, count, plus, total");
+        (await RunAsync("query", "cuont")).Fails(ExitCode.Usage, "The queries are: above, count, hour, plus, span, total");
         (await RunAsync("query", "count")).Fails(ExitCode.Usage, "needs an argument");
         (await RunAsync("query", "total", "1")).Fails(ExitCode.Usage, "has no argument");
         (await RunAsync("query", "above", "{")).Fails(ExitCode.Usage, "cannot read the argument");
         (await RunAsync("query", "plus", "7")).Fails(ExitCode.Usage, "has a serializer of its own");     // it would be read as 0x37
         (await RunAsync("query", "count", "nobody")).Fails(ExitCode.Refused, "the query 'count' has failed");
         (await RunAsync("feed", "--state-machine", "locks")).Fails(ExitCode.Refused, "has no state machine 'locks'");
+    }
+
+    [Fact]
+    public async Task Instant_in_a_query_needs_its_zone()
+    {
+        const string Time = "2027-03-01T03:00:00";
+        await StartAsync();
+        await AddAsync((Time, 2));
+
+        (await RunAsync("query", "hour", Time)).Fails(ExitCode.Usage, $"has no zone: write {Time}Z");
+        (await RunAsync("query", "hour", "2027-03-01")).Fails(ExitCode.Usage, "write 2027-03-01T00:00:00Z");
+        (await RunAsync("query", "span", $$"""{"Item1":"{{Time}}","Item2":"{{Time}}"}""")).Fails(ExitCode.Usage, "has no zone");
+        Assert.Equal(["3"], (await RunAsync("query", "hour", $"{Time}Z")).Lines);
+        Assert.Equal(["1"], (await RunAsync("query", "hour", $"{Time}+02:00")).Lines);
+        Assert.Equal(["1"], (await RunAsync("query", "span", $$"""{"Item1":"{{Time}}","Item2":"{{Time}}-01:00"}""")).Lines);
+        Assert.Equal(["2"], (await RunAsync("query", "count", Time)).Lines);
     }
 
     [Fact]
@@ -181,6 +197,11 @@ public sealed class ReadCommandTests : IAsyncDisposable
 
         public static readonly RaftQuery<Carts, Threshold, string[]> Above =
             new("above", (carts, limit) => [.. carts.Counts.Keys.Where(cart => carts.Counts[cart] > limit.Count)]);
+
+        public static readonly RaftQuery<Carts, DateTimeOffset, int> Hour = new("hour", (_, time) => time.UtcDateTime.Hour);
+
+        public static readonly RaftQuery<Carts, (DateTime Local, DateTimeOffset? End), int> Span =
+            new("span", (_, span) => span.End!.Value.UtcDateTime.Hour - span.Local.Hour);
 
         public override Carts InitialState => new(ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal));
 
