@@ -56,10 +56,11 @@ public sealed class AccessTests : IAsyncLifetime
         Assert.Equal(1, await guest.GetClient<Visits>().ProposeAsync(new Visit()));
     }
 
-    [Fact]
-    public async Task Client_that_is_not_listed_can_do_nothing()
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public async Task Client_that_is_not_listed_can_do_nothing(bool areOthersListed)
     {
-        await StartNodeAsync(Secured);
+        await StartNodeAsync(areOthersListed ? Secured : GetTls("nodes"));
         await using var guest = RaftClient.Connect(GetOptions("guest"), new FlagStore());
         var locks = (await StartClientAsync("guest", raft => raft.AddLocks())).GetRequiredService<RaftLockProvider>();
         var flags = guest.GetClient<Flags>();

@@ -18,6 +18,7 @@ namespace RxRaft.Client;
 public sealed class ClientTlsTests
 {
     private static readonly X509Certificate2 Ours = CreateAuthority("ours"), Theirs = CreateAuthority("theirs");
+    private static readonly Dictionary<string, ClientPermissions> Permissions = new() { ["shop"] = new() { Write = ["main"] } };
 
     [Theory]
     [InlineData("rxraft://test/client/shop")]
@@ -77,6 +78,7 @@ public sealed class ClientTlsTests
             ConfigureTransport = options => options with
             {
                 Tls = Issue("rxraft://test/1", Ours),
+                Clients = Permissions,
                 Peers = new Dictionary<NodeId, EndPoint>(),         // so that the clients learn no address past the relay
                 MaxConcurrentHandshakes = 4,
                 HandshakeTimeout = MaxWait,
@@ -160,8 +162,10 @@ public sealed class ClientTlsTests
     public void Certificate_for_clients_names_no_node() =>
         Assert.NotEmpty(Issue("rxraft://test/client/shop", Ours).FindProblems(ServingCluster.Name, new(1)));
 
-    private static ServingCluster StartCluster() =>
-        new ServingCluster(1) { ConfigureTransport = options => options with { Tls = Issue("rxraft://test/1", Ours) } }.StartAll();
+    private static ServingCluster StartCluster() => new ServingCluster(1)
+    {
+        ConfigureTransport = options => options with { Tls = Issue("rxraft://test/1", Ours), Clients = Permissions },
+    }.StartAll();
 
     /// <summary>Returns options that trust <see cref="Ours"/>, whatever the issuer is.</summary>
     private static TlsOptions Issue(string name, X509Certificate2 issuer, CertificateUsage? onlyFor = null)

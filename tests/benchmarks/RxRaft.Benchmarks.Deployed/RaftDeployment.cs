@@ -37,7 +37,7 @@ internal sealed class RaftDeployment(string? nativeServer) : Deployment
         $"--Raft:Cluster={Certificates.Cluster}", $"--Raft:Id={id}", $"--Raft:Listen={GetAddress(id)}",
         $"--Raft:DataDirectory={dataDirectory}", .. Ids.Select(peer => $"--Raft:Peers:{peer}={GetAddress(peer)}"),
         $"--Raft:Tls:CertificatePath={Certificates.GetCertificate($"{id}")}", $"--Raft:Tls:PrivateKeyPath={Certificates.GetKey($"{id}")}",
-        $"--Raft:Tls:CertificateAuthorityPath={Certificates.Authority}",
+        $"--Raft:Tls:CertificateAuthorityPath={Certificates.Authority}", "--Raft:Clients:driver:Write:0=main",
     ];
 
     protected override Task ConnectAsync()

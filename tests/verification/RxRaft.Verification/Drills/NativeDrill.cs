@@ -19,6 +19,7 @@ internal sealed class NativeDrill(DrillSite site, string program) : Drill(
     [
         .. GetTlsSettings($"node-{node.Id}"), "StateCheckInterval=00:00:02", "Snapshots:TrailingEntries=0", "Limits:MaxFeedBytes=1000000",
         "Transport:MaxClients=10", $"Journal:Directory={Site.GetPath($"journal/{node}")}",
+        "Clients:shop:Write:0=main", "Clients:shop:Write:1=locks", "Clients:shop:Write:2=workers", "Clients:shop:Read:0=settings",
     ];
 
     protected override async Task RehearseAsync()

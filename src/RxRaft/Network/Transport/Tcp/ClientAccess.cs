@@ -4,7 +4,7 @@ namespace RxRaft.Transport;
 
 /// <summary>The name and the permissions of the client of one connection. Thread-safe.</summary>
 /// <param name="name">From its certificate; null without TLS.</param>
-/// <param name="permissions">Null if the node restricts no client.</param>
+/// <param name="permissions">Null without TLS, where every client may do everything.</param>
 /// <param name="report">Gets the reasons of the first refusals.</param>
 internal sealed class ClientAccess(string? name, ClientPermissions? permissions, ClientIds ids, Action<string> report)
 {

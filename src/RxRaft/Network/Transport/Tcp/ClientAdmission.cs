@@ -118,11 +118,11 @@ internal sealed class ClientAdmission(TransportContext context)
         foreach (var client in connected) Remove(client, reason);
     }
 
-    /// <returns>No name without TLS, and no permissions if the node restricts no client.</returns>
+    /// <returns>Neither a name nor permissions without TLS, because nothing tells such clients apart.</returns>
     private (string? Name, ClientPermissions? Permissions) Identify(IRemoteCertificate? certificate)
     {
         var owner = certificate?.FindOwner();
-        return (owner?.Name, Options.Clients.Count == 0 ? null : ClientPermissions.Find(Options.Clients, owner));
+        return (owner?.Name, Options.Tls is null ? null : ClientPermissions.Find(Options.Clients, owner));
     }
 
     private ClientAccess CreateAccess(ISocket socket, Proto.Hello hello)

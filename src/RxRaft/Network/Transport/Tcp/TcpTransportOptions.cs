@@ -56,8 +56,8 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
 
     /// <summary>
     /// The permissions of remote clients, by the names in their certificates; the same at every node. Each has the lists <c>Read</c> and
-    /// <c>Write</c>, with names of state machines, and <c>IsOperator</c>. Once one client is listed, all others may do nothing.
-    /// By default every client may read and change all state machines, and none is an operator. It needs TLS.
+    /// <c>Write</c>, with names of state machines, and <c>IsOperator</c>. With TLS, a client that is not listed may do nothing.
+    /// Without TLS the list must be empty, and every client may read and change all state machines.
     /// </summary>
     public IReadOnlyDictionary<string, ClientPermissions> Clients { get; init; } = ImmutableDictionary<string, ClientPermissions>.Empty;
 
