@@ -2,9 +2,11 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Claims;
+using System.Security.Cryptography;
 using System.Threading.Tasks;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using RxRaft.Transport;
 
@@ -14,6 +16,8 @@ namespace RxRaft.AspNetCore;
 /// <remarks>The handshake accepts every caller: probes have no certificate, and a refusal in HTTP can say what is wrong.</remarks>
 internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host, AuditLog audit, bool isDevelopment) : IEndpointFilter
 {
+    private static readonly TimeSpan TrustCheckInterval = TimeSpan.FromSeconds(1);
+
     private TlsCredentials Credentials => (host.Running?.Resources.Transport as TcpTransport)?.GetCredentials()
         ?? throw new AuthenticationException("The node has not started");
 
@@ -23,7 +27,7 @@ internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host,
         context.Connection.Features.Set(peer);
 
         var handshake = peer.CreateServerOptions(host.Time.GetUtcNow());
-        handshake.ApplicationProtocols = [SslApplicationProtocol.Http11];       // CheckAgain needs one request at a time
+        handshake.ApplicationProtocols = [SslApplicationProtocol.Http11];       // so that the end of a connection ends one request
         return new(handshake);
     }
 
@@ -66,7 +70,28 @@ internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host,
         }
 
         SignIn(http, owner.Name);
+        AbortWhenUntrusted(http, peer);
         return null;
+    }
+
+    /// <summary>Ends a response that outlasts the certificate of its caller, such as a change feed or a download.</summary>
+    private void AbortWhenUntrusted(HttpContext http, TlsPeer peer)
+    {
+        // Not the HttpContext, which serves another request by the time a late timer fires.
+        var connection = http.Features.GetRequiredFeature<IConnectionLifetimeFeature>();
+        http.Response.RegisterForDispose(host.Time.CreateTimer(_ => Check(), state: null, TrustCheckInterval, TrustCheckInterval));
+
+        void Check()
+        {
+            try
+            {
+                if (peer.FindTrustProblem(Credentials, host.Time.GetUtcNow()) is not null) connection.Abort();
+            }
+            catch (Exception failure) when (failure is AuthenticationException or CryptographicException)
+            {
+                connection.Abort();
+            }
+        }
     }
 
     /// <remarks>The chain is checked again, because a connection can outlast a certificate or its authority.</remarks>

@@ -99,7 +99,7 @@ internal static class Handshake
         void Close() => connection.Close(new ConnectionRejectedException(rejected.Reason, rejected.Detail));
     }
 
-    /// <summary>Rejects an accepted connection later, if the certificate of its handshake is no longer trusted.</summary>
+    /// <summary>Rejects an open connection later, if the certificate of its handshake is no longer trusted.</summary>
     public static IDisposable CloseWhenUntrusted(this Connection connection) => connection.ObserveTrust(trust =>
     {
         if (trust is Trust.Lost(var problem))

@@ -45,6 +45,9 @@ internal static class OutboundHandshake
             var welcome = Handshake.ProcessReply(reply.Header, reply.Message);
             if (hello.IsClient) RequireCertificateOf(new(welcome.Node), dialed.Socket);
             failures.Dispose();
+
+            // The link to a peer first tries to replace such a connection.
+            if (hello.IsClient) connection.CloseWhenUntrusted();
             dialed.Succeed(new(connection, welcome, dialed.Loop.Time - sentAt));
         });
     }

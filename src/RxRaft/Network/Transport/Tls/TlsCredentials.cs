@@ -12,6 +12,7 @@ internal sealed class TlsCredentials
         Options  = options;
         Context  = SslStreamCertificateContext.Create(options.LoadedCertificate, options.IntermediateCertificates, offline: true);
         OwnChain = Verify(options.LoadedCertificate, options.IntermediateCertificates, now);
+        Revocations = options.RevocationMode == X509RevocationMode.NoCheck ? null : new(CreateChainPolicy);
     }
 
     public TlsOptions Options { get; }
@@ -20,6 +21,9 @@ internal sealed class TlsCredentials
 
     /// <summary>The result of checking this node's certificate against its own authorities, at the time of loading.</summary>
     public VerifiedChain OwnChain { get; }
+
+    /// <summary>Null if the options ask for no such checks.</summary>
+    public RevocationChecks? Revocations { get; }
 
     public X509ChainPolicy CreateChainPolicy(DateTimeOffset now)
     {

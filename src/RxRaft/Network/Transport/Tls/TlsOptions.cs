@@ -41,7 +41,7 @@ public sealed record TlsOptions()
     /// <summary>The certificates between this node's certificate and its root. They are sent together with it.</summary>
     public X509Certificate2Collection IntermediateCertificates { get; init; } = [];
 
-    /// <summary>How to check whether certificates were revoked. Default: no check.</summary>
+    /// <summary>How to check whether certificates were revoked, at each handshake and then every 10 s. Default: no check.</summary>
     public X509RevocationMode RevocationMode { get; init; } = X509RevocationMode.NoCheck;
 
     /// <summary>The oldest version that new connections may use. Default: 1.2. They use 1.3 whenever both sides have it.</summary>

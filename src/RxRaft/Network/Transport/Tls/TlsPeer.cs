@@ -1,5 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using System.Threading;
+using System.Threading.Tasks;
 
 namespace RxRaft.Transport;
 
@@ -8,7 +10,9 @@ namespace RxRaft.Transport;
 /// <param name="credentials">The credentials of this side at the handshake.</param>
 internal sealed class TlsPeer(TlsCredentials credentials)
 {
+    private readonly Lock gate = new();
     private (VerifiedChain Chain, TlsCredentials Credentials)? lastTrusted;
+    private Task<Option<string>>? revocation;
 
     /// <summary>The result of the handshake; null if the peer has presented no certificate. No name has been checked.</summary>
     public VerifiedChain? Chain { get; private set; }
@@ -39,22 +43,39 @@ internal sealed class TlsPeer(TlsCredentials credentials)
             TryRecord(certificate, chain, errors, CertificateUsage.Client),
     };
 
-    /// <summary>Returns why the peer is not trusted. Call it only if there is a chain, and from one thread at a time.</summary>
-    /// <remarks>A refusal at the handshake is final, because only that checks the usage and the revocation of a certificate.</remarks>
+    /// <summary>Returns why the peer is not trusted. Call it only if there is a chain. It never waits for the network.</summary>
+    /// <remarks>
+    /// A refusal at the handshake is final, because only that checks the usage of a certificate. A revocation is final too. One call starts
+    /// the search for it, and a later one returns it.
+    /// </remarks>
     public Option<string> CheckAgain(TlsCredentials current, DateTimeOffset now)
     {
         if (Chain!.Problem.IsSome) return Chain.Problem;
 
-        var (trusted, trustedBy) = lastTrusted ?? (Chain, credentials);
-        if (current == trustedBy && now <= trusted.FirstToExpire.NotAfter) return None;
-
-        var result = current.Verify(Chain.Certificates[0], Chain.Certificates, now);
-        if (result.Problem.IsNone) lastTrusted = (result, current);
-        return result.Problem;
+        lock (gate) return FindRevocation(Chain, current, now) is { IsSome: true } revoked ? revoked : Verify(Chain, current, now);
     }
 
     /// <summary>The result of <see cref="CheckAgain"/>, for a package that does not reference LanguageExt.</summary>
     public string? FindTrustProblem(TlsCredentials current, DateTimeOffset now) => CheckAgain(current, now).Case as string;
+
+    private Option<string> FindRevocation(VerifiedChain chain, TlsCredentials current, DateTimeOffset now)
+    {
+        if (revocation is { IsCompleted: false }) return None;
+        if (revocation is { IsCompletedSuccessfully: true, Result.IsSome: true }) return revocation.Result;
+
+        revocation = current.Revocations?.CheckAsync(chain, now);
+        return None;
+    }
+
+    private Option<string> Verify(VerifiedChain chain, TlsCredentials current, DateTimeOffset now)
+    {
+        var (trusted, trustedBy) = lastTrusted ?? (chain, credentials);
+        if (current == trustedBy && now <= trusted.FirstToExpire.NotAfter) return None;
+
+        var result = current.Verify(chain.Certificates[0], chain.Certificates, now);
+        if (result.Problem.IsNone) lastTrusted = (result, current);
+        return result.Problem;
+    }
 
     /// <returns>False if the peer has changed its certificate. True does not mean that it is trusted.</returns>
     private bool TryRecord(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, CertificateUsage usage)
