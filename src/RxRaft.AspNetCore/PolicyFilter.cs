@@ -25,17 +25,25 @@ internal sealed class PolicyFilter(string? name, AuthorizationPolicy? policy) : 
             ?? throw new InvalidOperationException(
                 $"There is no authorization policy '{name}': add it with AddAuthorizationBuilder().AddPolicy"));
 
-    /// <summary>Lets only those requests pass that meet what <c>RequireAuthorization</c> demands of another endpoint.</summary>
-    public static async ValueTask<object?> AuthorizeAsync(
-        EndpointMetadataCollection metadata, EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    /// <summary>Returns what <c>RequireAuthorization</c> demands of an endpoint; null if it demands nothing.</summary>
+    public static async Task<PolicyFilter?> FindRequiredAsync(HttpContext http, EndpointMetadataCollection metadata)
     {
         var data = metadata.GetOrderedMetadata<IAuthorizeData>();
-        if (data.Count == 0 || metadata.GetMetadata<IAllowAnonymous>() is not null) return await next(context).ConfigureAwait(false);
+        if (data.Count == 0 || metadata.GetMetadata<IAllowAnonymous>() is not null) return null;
 
-        var provider = context.HttpContext.RequestServices.GetRequiredService<IAuthorizationPolicyProvider>();
+        var provider = http.RequestServices.GetRequiredService<IAuthorizationPolicyProvider>();
         var combined = await AuthorizationPolicy.CombineAsync(provider, data, metadata.GetOrderedMetadata<AuthorizationPolicy>())
             .ConfigureAwait(false);
-        return await new PolicyFilter(data[0].Policy ?? "of the status", combined).InvokeAsync(context, next).ConfigureAwait(false);
+        return new(data[0].Policy ?? "of the status", combined);
+    }
+
+    /// <summary>Returns the application's fallback policy; null if it has none, or the endpoint is exempt from it.</summary>
+    public static async Task<PolicyFilter?> FindFallbackAsync(HttpContext http, EndpointMetadataCollection metadata)
+    {
+        if (metadata.GetMetadata<IAllowAnonymous>() is not null) return null;
+        if (http.RequestServices.GetService<IAuthorizationPolicyProvider>() is not { } provider) return null;
+
+        return await provider.GetFallbackPolicyAsync().ConfigureAwait(false) is { } fallback ? new("FallbackPolicy", fallback) : null;
     }
 
     /// <summary>Returns how long the credentials of a request stay valid. It is authorized only once, however long it lasts.</summary>

@@ -20,7 +20,8 @@ public sealed record RaftEndpointOptions
 
     /// <summary>
     /// The name of the authorization policy for the status and the dashboard, which show addresses and versions, but no data. While it is
-    /// null, only the application's fallback policy applies, if there is one.
+    /// null, <c>RequireAuthorization</c> or the application's fallback policy decides. Without those, both are open in the environment
+    /// Development, and elsewhere need the <see cref="OperatorPolicy"/> or the <see cref="DataPolicy"/>.
     /// </summary>
     public string? StatusPolicy { get; init; }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using System.Threading;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -16,13 +15,6 @@ public static class RaftEndpointRouteBuilderExtensions
 {
     /// <summary>The key under which RxRaft.Orleans registers its state machine in a silo.</summary>
     private const string SiloKey = "orleans-silo";
-
-    /// <summary>What protects the status in each web application. Its dashboard shows the same, and must not be open by mistake.</summary>
-    /// <remarks>Not for each node, because the server for operators is a second application with rules of its own.</remarks>
-    private static readonly ConditionalWeakTable<EndpointDataSource, IEndpointFilter> StatusFilters = [];
-
-    /// <summary>Likewise, what <c>RequireAuthorization</c> has added to the status or to a group around it.</summary>
-    private static readonly ConditionalWeakTable<EndpointDataSource, EndpointMetadataCollection> StatusMetadata = [];
 
     /// <summary>Lets the endpoints of <see cref="MapRaft"/> and the dashboard answer while hosted services start.</summary>
     /// <param name="builder">An application on Kestrel. Call this after <c>UseKestrel</c>, if you use that.</param>
@@ -40,7 +32,7 @@ public static class RaftEndpointRouteBuilderExtensions
 
     /// <summary>Adds <c>GET /raft</c> for the status, and below it the endpoints for members, leadership, snapshots and backups.</summary>
     /// <param name="app">An application whose services contain a node (<c>AddRaft</c>).</param>
-    /// <param name="options">Without an <see cref="RaftEndpointOptions.OperatorPolicy"/>, only the status works.</param>
+    /// <param name="options">The policies. Without any, only <c>can-stop</c> works, and in Development the status.</param>
     /// <returns>Applies conventions, such as rate limits, to all these endpoints.</returns>
     /// <exception cref="InvalidOperationException">
     /// There is no node, a named policy does not exist, or the host has a silo or settings without <see cref="UseRaftEarlyStart"/>.
@@ -55,7 +47,6 @@ public static class RaftEndpointRouteBuilderExtensions
         options ??= new();
         var operations = GetOperations(app, nameof(MapRaft));
         var endpoints = new RaftEndpoints(operations);
-        var routes = app.ServiceProvider.GetRequiredService<EndpointDataSource>();
         var all = app.MapGroup(options.Path).WithTags("Raft").AddEndpointFilter(Problems.CatchAsync)
             .ProducesProblem(401).ProducesProblem(403).ProducesProblem(503);
         if (app.ServiceProvider.GetService<EarlyStart>() is { } earlyStart) earlyStart.Allow(options.Path, all);
@@ -63,19 +54,12 @@ public static class RaftEndpointRouteBuilderExtensions
             throw new InvalidOperationException("A silo or a host with settings starts only with a quorum, and the tool must reach it "
                 + $"before that: call builder.{nameof(UseRaftEarlyStart)}()");
 
-        var status = all.MapGet("", endpoints.GetStatus)
-            .Describe("GetRaftStatus", "Describes this node, the leader and all members.");
-        var stopCheck = all.MapGet("can-stop", endpoints.CheckStop)
+        var access = new StatusAccess(app.ServiceProvider, options);
+        all.MapGet("", endpoints.GetStatus).AddEndpointFilter(access.FilterStatusAsync)
+            .Describe("GetRaftStatus", "Describes this node, the leader and all members.")
+            .Finally(endpoint => access.ShareWithDashboards(new(endpoint.Metadata)));
+        all.MapGet("can-stop", endpoints.CheckStop).AddEndpointFilter(access.FilterProbeAsync)
             .Describe("CheckRaftStop", "Checks that the cluster would keep working without a node.", 400, 404, 409);
-        if (options.StatusPolicy is not null)
-        {
-            var filter = PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
-            status.AddEndpointFilter(filter);
-            stopCheck.AddEndpointFilter(filter);
-            StatusFilters.AddOrUpdate(routes, filter);
-        }
-
-        status.Finally(endpoint => StatusMetadata.AddOrUpdate(routes, new(endpoint.Metadata)));
 
         // No change is a POST, because a form on another site could send that with the cookies of an operator.
         var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy))
@@ -129,16 +113,9 @@ public static class RaftEndpointRouteBuilderExtensions
         options ??= new();
         _ = GetOperations(app, nameof(MapRaftDashboard));
         var node = app.ServiceProvider;
-        var routes = node.GetRequiredService<EndpointDataSource>();
         var all = app.MapGroup(options.Path).MapGroup(DashboardEndpoints.Segment).ExcludeFromDescription();
         app.ServiceProvider.GetService<EarlyStart>()?.Allow(options.Path, all);
-        var own = options.StatusPolicy is null ? null : PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
-        all.AddEndpointFilter((context, next) =>            // for each request, because MapRaft may be called after this method
-            (own ?? (StatusFilters.TryGetValue(routes, out var shared) ? shared : null))?.InvokeAsync(context, next) ?? next(context));
-        if (own is null)
-            all.AddEndpointFilter((context, next) => StatusMetadata.TryGetValue(routes, out var metadata)
-                ? PolicyFilter.AuthorizeAsync(metadata, context, next)
-                : next(context));
+        all.AddEndpointFilter(new StatusAccess(node, options).FilterDashboardAsync);
 
         var data = PolicyFilter.Create(app.ServiceProvider, options.DataPolicy);
         all.MapGet("", (HttpContext http, CancellationToken aborted) => DashboardEndpoints.GetPage(node, data.AllowsAsync, http, aborted))

@@ -50,7 +50,7 @@ public sealed class HostingExamples
     }
 
     [Fact]
-    public async Task Endpoints_show_the_status_and_protect_the_backup()
+    public async Task Endpoints_protect_the_status_and_the_backup()
     {
         var builder = WebApplication.CreateSlimBuilder([.. CreateArguments(), "--urls=http://127.0.0.1:0"]);
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
@@ -76,8 +76,8 @@ public sealed class HostingExamples
         await using var running = app;
         await app.StartAsync();
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(app.Urls.Single()) };
-        Assert.Equal(200, (int)(await client.GetAsync("/raft")).StatusCode);
-        Assert.Equal(200, (int)(await client.GetAsync("/raft/dashboard")).StatusCode);
+        Assert.Equal(403, (int)(await client.GetAsync("/raft")).StatusCode);
+        Assert.Equal(403, (int)(await client.GetAsync("/raft/dashboard")).StatusCode);
         Assert.Equal(403, (int)(await client.GetAsync("/raft/backup")).StatusCode);
     }
 

@@ -201,7 +201,7 @@ public sealed class DashboardTests : IDisposable
     private WebApplication CreateApplication(Action<IServiceCollection, IConfiguration> addNode, params string[] options)
     {
         var address = FreePorts.GetEndPoint();
-        var builder = WebApplication.CreateEmptyBuilder(new());
+        var builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = "Development" });
         builder.WebHost.UseKestrelCore().UseUrls(url);
         addNode(builder.Services.AddRouting(), new ConfigurationBuilder().AddCommandLine(
             ["Cluster=test", "AllowInMemoryStorage=true", "Id=1", $"Listen={address}", $"Peers:1={address}", .. options]).Build());

@@ -57,10 +57,10 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
     }
 
     [Fact]
-    public async Task Without_a_policy_only_the_status_works()
+    public async Task Policy_for_the_status_opens_nothing_else()
     {
         await using var app = CreateWaitingNode();
-        app.MapRaft();
+        app.MapRaft(new() { StatusPolicy = "allow" });
         await app.StartAsync();
 
         foreach (var request in Restricted) await AssertProblem(otherUrl, request, 403, "disabled");

@@ -58,10 +58,11 @@ public sealed class SlowStartTests
             "Raft:Id=1", $"Raft:Listen=127.0.0.1:{ports[1]}", $"Raft:Peers:1=127.0.0.1:{ports[1]}", "Raft:AllowInMemoryStorage=true",
         ]).UseRaftEarlyStart();
         builder.Services.AddHostedService(_ => service).AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new FlagStore());
-        builder.Services.AddAuthorizationBuilder().AddPolicy("nobody", nobody => nobody.RequireAssertion(_ => false));
+        builder.Services.AddAuthorizationBuilder().AddPolicy("nobody", nobody => nobody.RequireAssertion(_ => false))
+            .AddPolicy("anybody", anybody => anybody.RequireAssertion(_ => true));
         await using var app = builder.Build();
         app.Use((context, next) => context.Request.QueryString.HasValue ? Results.StatusCode(418).ExecuteAsync(context) : next(context));
-        app.MapRaft(new() { OperatorPolicy = "nobody" });
+        app.MapRaft(new() { OperatorPolicy = "nobody", StatusPolicy = "anybody" });
         app.MapRaftDashboard();
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
 

@@ -163,7 +163,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     {
         var builder = CreateBuilder($"Peers:2={FreePorts.GetEndPoint()}").UseRaftEarlyStart();
         await using var app = builder.Build();
-        app.MapRaft();
+        app.MapRaft(new() { StatusPolicy = "anybody" });
         using var stop = new CancellationTokenSource();
 
         var start = app.StartAsync(stop.Token);
@@ -193,6 +193,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Text()).AddSettings()
             .AddJob<Report>("report", "0 3 29 2 *");
         builder.Services.AddOptions<Limits>().BindConfiguration("Limits");
+        builder.Services.AddAuthorizationBuilder().AddPolicy("anybody", policy => policy.RequireAssertion(_ => true));
         return builder;
     }
 
@@ -229,7 +230,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
                 ((HttpContext)context.Resource!).Request.Headers.Authorization == $"Bearer {Token}"));
             App = builder.Build();
             App.MapRaft(new() { OperatorPolicy = "operators" });
-            App.MapRaftDashboard(new() { OperatorPolicy = "operators" });
+            App.MapRaftDashboard(new() { OperatorPolicy = "operators", StatusPolicy = "anybody" });
             await App.StartAsync().WaitAsync(MaxWait);
         }
 

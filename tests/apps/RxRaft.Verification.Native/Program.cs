@@ -23,6 +23,7 @@ internal static class Program
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddSimpleConsole(format => format.SingleLine = true);
         builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireAssertion(context =>
             ((HttpContext)context.Resource!).Request.Headers.Authorization == $"Bearer {builder.Configuration["Token"]}"));
+        builder.Services.AddAuthorizationBuilder().AddPolicy("anybody", policy => policy.RequireAssertion(_ => true));
 
         var (section, ledger) = (builder.Configuration.GetSection("Raft"), new Ledger(builder.Configuration.GetValue("Version", 1)));
         builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.AddConvertersOf(ledger));
@@ -77,7 +78,7 @@ internal static class Program
 
     private static void MapNode(WebApplication app)
     {
-        app.MapRaft(new() { OperatorPolicy = "operators", DataPolicy = "operators" });
+        app.MapRaft(new() { OperatorPolicy = "operators", DataPolicy = "operators", StatusPolicy = "anybody" });
         app.MapRaftDashboard();
         app.MapGet("/bookings", async (Client client) => (await client.ReadStateAsync()).Bookings);
         app.MapGet("/count", async (Client client) => (await client.ReadStateAsync()).Bookings.Count);
