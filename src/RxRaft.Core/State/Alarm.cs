@@ -141,7 +141,7 @@ public sealed record AlarmKind(string Name)
 
     /// <summary>An item of the leader's outbox has waited for longer than <c>OutboxOptions.AlarmAge</c>.</summary>
     /// <remarks>
-    /// The message names the receiver, and why the item waits. Repair the receiver or the handler, or remove the item with a command. If
+    /// The message has the key of the item, and why it waits. Repair the receiver or the handler, or remove the item with a command. If
     /// a handler hangs, restart its node. If only this node cannot reach the receiver, run <c>rxraft transfer</c>.
     /// </remarks>
     public static readonly AlarmKind OutboxStuck = new(nameof(OutboxStuck));

@@ -14,6 +14,6 @@ internal static class LocalFailures
             : failure.InnerException is { } inner && IsLocal(inner));
 
     // By name, because System.IO is banned here. A state machine may also throw FileNotFoundException for a file in its own state.
-    private static bool IsMissingAssembly(Exception failure) => failure.GetType().Name is "FileLoadException" or "FileNotFoundException"
+    public static bool IsMissingAssembly(Exception failure) => failure.GetType().Name is "FileLoadException" or "FileNotFoundException"
         && failure.Message.StartsWith("Could not load file or assembly", StringComparison.Ordinal);
 }

@@ -130,9 +130,9 @@ internal static class ReplicatedState
     {
         var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
         if (level < min || level > max)
-            throw new NotSupportedException(TextFormat.Invariant(
+            throw LoggableMessages.Mark(new NotSupportedException(TextFormat.Invariant(
                 $"it needs a version of the program that supports feature level {level}; this one supports {min} to {max}")
-                + (level > max ? ". If this release deletes what a level has removed, raise its MinFeatureLevel" : ""));
+                + (level > max ? ". If this release deletes what a level has removed, raise its MinFeatureLevel" : "")));
     }
 
     /// <summary>Calls <c>UpgradeState</c> for each level above the first given one, up to the second one, inclusive.</summary>
@@ -149,8 +149,9 @@ internal static class ReplicatedState
     /// <param name="origin">The name of the method that has returned it.</param>
     /// <exception cref="InvalidOperationException">The state would be erased.</exception>
     internal static TState RequireNotErased<TState>(TState state, TState next, string origin) => next is null && state is not null
-        ? throw new InvalidOperationException($"{origin} has returned a null state, which would erase all data. If nothing changes, "
-            + "return the unchanged state. If the state may become empty, wrap it in a record")
+        ? throw LoggableMessages.Mark(new InvalidOperationException(
+            $"{origin} has returned a null state, which would erase all data. If nothing changes, "
+            + "return the unchanged state. If the state may become empty, wrap it in a record"))
         : next;
 
     private static void AdvanceClocks<TState, TResult>(ReplicatedStateBuilder<TState, TResult> builder, Payload payload)

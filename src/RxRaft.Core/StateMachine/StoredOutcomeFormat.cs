@@ -101,8 +101,8 @@ internal sealed class StoredOutcomeFormat<TResult>(
 
             // The program no longer knows the results of this level, and may read one as something else without an error.
             if (level < minFeatureLevel && !Serialize(result).Span.SequenceEqual(bytes.Span))
-                throw new NotSupportedException(TextFormat.Invariant(
-                    $"it is of feature level {level}, below MinFeatureLevel, and this version reads it as another value"));
+                throw LoggableMessages.Mark(new NotSupportedException(TextFormat.Invariant(
+                    $"it is of feature level {level}, below MinFeatureLevel, and this version reads it as another value")));
 
             return new RequestOutcome<TResult>.Applied(result) { FeatureLevel = level };
         }
@@ -134,7 +134,8 @@ internal sealed class StoredOutcomeFormat<TResult>(
         public void Advance(int count)
         {
             if ((long)bytes.WrittenCount + count > MaxResultBytes)
-                throw new InvalidOperationException(TextFormat.Invariant($"it has more than {MaxResultBytes} bytes: return less"));
+                throw LoggableMessages.Mark(
+                    new InvalidOperationException(TextFormat.Invariant($"it has more than {MaxResultBytes} bytes: return less")));
             bytes.Advance(count);
         }
 

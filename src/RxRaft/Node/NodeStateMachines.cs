@@ -80,6 +80,6 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
                 ? new(replica, digest, Progress)
                 : null,
         };
-        runtime.Start(worker, appliers is [] ? null : new(Progress, replica.FormatCommand, threads.LeaderWork));
+        runtime.Start(worker, appliers is [] ? null : new(Progress));
     }
 }

@@ -179,7 +179,10 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         var services = new LiveQueryServices<TState>(
             Feed, StateMachine.CommandSerializer, Queries, Now, Runtime.Threads.Timers, CreateScheduler,
             ChecksEachState: drawCost is null && (options.IsDeterminismChecked || options.Simulation.ReportWrongKeys is not null),
-            options.Simulation.ReportWrongKeys ?? options.Host?.LogWrongKeys ?? WriteToStandardError);
+            options.Simulation.ReportWrongKeys ?? options.Host?.LogWrongKeys ?? WriteToStandardError)
+        {
+            ShowsData = options.Simulation.ReportWrongKeys is not null,
+        };
         var live = new LiveQueries<TState>(services, options.Protocol.Limits.MaxObservers);
         Feed.Advanced += live.Wake;
         Runtime.Observers.EndWithNode(live.End);

@@ -1,16 +1,34 @@
 using System.Linq;
 using System.Text;
+using System.Text.Json;
 using System.Text.Unicode;
 
 namespace RxRaft;
 
-/// <summary>Describes commands for logs and alarms, in one line of limited length.</summary>
+/// <summary>Describes commands in one line of limited length.</summary>
 internal static class CommandText
 {
     private const int MaxLength = 500;
 
+    /// <summary>Returns the stored name of a command, which is all that a log or an alarm may show. It runs no code of the user.</summary>
+    public static string GetName(ReadOnlyMemory<byte> bytes)
+    {
+        const string Unknown = "no name";
+        try
+        {
+            var reader = new Utf8JsonReader(bytes.Span);
+            var hasName = reader.Read() && reader.Read() && reader.TokenType == JsonTokenType.PropertyName;
+            return hasName ? $"'{ToOneLine(reader.GetString()!)}'" : Unknown;
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException)
+        {
+            return Unknown;
+        }
+    }
+
     /// <summary>Returns the bytes of a command if they are text, otherwise its own <c>ToString</c>, or hexadecimal digits.</summary>
-    public static string Format<TCommand>(ISerializer<TCommand> serializer, ReadOnlyMemory<byte> bytes) => ToOneLine(
+    /// <remarks>Only for the messages of simulations and other tests, which a developer reads.</remarks>
+    public static string FormatContent<TCommand>(ISerializer<TCommand> serializer, ReadOnlyMemory<byte> bytes) => ToOneLine(
         Utf8.IsValid(bytes.Span) && !bytes.Span.ContainsAnyInRange((byte)0, (byte)8)
             ? Encoding.UTF8.GetString(bytes.Span[..Math.Min(bytes.Length, 4 * MaxLength)])
             : FindOwnText(serializer, bytes) ?? "0x" + Convert.ToHexStringLower(bytes.Span[..Math.Min(bytes.Length, MaxLength)]));

@@ -35,14 +35,15 @@ public sealed class UpgradeTests : IDisposable
     }
 
     [Fact]
-    public void First_upgraded_node_names_the_migration_but_shows_the_data_only_in_its_own_alarm()
+    public void First_upgraded_node_names_the_migration_and_shows_no_data()
     {
         Set("Acme acme");
 
         test.Deploy(Release(level: 2), S1);
 
         var alarm = Assert.Single(test.Cluster[S1].Status.Alarms);
-        Assert.Matches("UpgradeState of the state machine 'names' to level 2 throws.*ArgumentException.*acme", alarm.Message);
+        Assert.Matches("UpgradeState of the state machine 'names' to level 2 throws.*ArgumentException", alarm.Message);
+        Assert.DoesNotContain("acme", alarm.Message, StringComparison.Ordinal);
         Assert.Equal(["UpgradeFailed"], Status.Members[0].Node!.Alarms);
         Assert.DoesNotContain("acme", Status.Members[0].Node!.Problem, StringComparison.Ordinal);
     }

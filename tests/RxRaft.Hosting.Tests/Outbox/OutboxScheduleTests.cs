@@ -88,7 +88,7 @@ public sealed class OutboxScheduleTests
         Assert.True(alarm.IsNone);
 
         Run(1);
-        Assert.StartsWith($"The outbox item {outbox.Items[0].Key} for 'a' has waited for more than 00:01:00", alarm.IfNone(""));
+        Assert.StartsWith($"The outbox item {outbox.Items[0].Key} has waited for more than 00:01:00", alarm.IfNone(""));
     }
 
     [Fact]

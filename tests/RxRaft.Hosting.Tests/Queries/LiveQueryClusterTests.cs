@@ -127,7 +127,7 @@ public sealed class LiveQueryClusterTests : WalletCluster
 
         Advance(1);
         Assert.Equal([0, 1], values);
-        Assert.Contains("'incomplete' has missed a change of the result for 2", Assert.Single(Reports));
+        Assert.Contains("'incomplete' has missed a change of the result for one argument", Assert.Single(Reports));
     }
 
     [Fact]

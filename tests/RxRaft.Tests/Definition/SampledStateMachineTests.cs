@@ -16,7 +16,7 @@ public sealed class SampledStateMachineTests
         production.Await(node.ProposeAsync(1));
 
         Assert.Throws<RaftRequestException>(() => production.Await(node.ProposeAsync(2)));
-        Assert.Matches(@"\(2\) changes the state that it gets", production.FindAlarm(AlarmKind.ApplyStopped));
+        Assert.Matches(@"\(no name\) changes the state that it gets", production.FindAlarm(AlarmKind.ApplyStopped));
         Assert.Equal(3, production.Start(CreateSum(changesInPlaceAt: 0)).LatestState.State[0]);
     }
 

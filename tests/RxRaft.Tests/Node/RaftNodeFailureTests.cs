@@ -23,7 +23,7 @@ public sealed class RaftNodeFailureTests
 
         Assert.Equal(
             $"{leader.Id} has stopped applying, but still votes and replicates: it cannot apply the entry at {index}. "
-            + $"Remove the cause and restart it. InsufficientMemoryException: {command} (command: {command})",
+            + $"Remove the cause and restart it. InsufficientMemoryException: {command} (command: no name)",
             WaitForAlarm(cluster, leader.Node));
         Assert.Equal(RequestFailure.Unknown, cluster.AwaitFailure<RaftRequestException>(proposal).Failure);
         Assert.False(leader.Node.Completion.IsCompleted);

@@ -52,7 +52,7 @@ internal sealed class HostedOutboxes(
     {
         long? omitted;
         lock (logLimit) omitted = logLimit.Count(time.GetUtcNow());
-        if (omitted is { } count) logger.OutboxAttemptFailed(failure, attempt, key, count);
+        if (omitted is { } count) logger.OutboxAttemptFailed(FailureText.Redact(failure), attempt, key, count);
     }
 }
 

@@ -41,7 +41,7 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         }
         catch (Exception failure)
         {
-            end = end with { Failure = ApplyReports.Describe(failure) };
+            end = end with { Failure = FailureText.Describe(failure) };
 
             // A removal ends on the thread of the node's own replies, which must not wait for a logger.
             node.Threads.Observers.Run(() => OnFailure(attempt.Item.Key, attempt.Number, failure));
@@ -64,14 +64,14 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         }
         catch (OperationCanceledException cancelled) when (cancellation.IsCancellationRequested)
         {
-            throw new TimeoutException($"The handler did not finish within {timeout}", cancelled);
+            throw LoggableMessages.Mark(new TimeoutException($"The handler did not finish within {timeout}", cancelled));
         }
 
         // Many handlers catch their cancellation and return, so such a return does not show that the work is done.
         if (cancellation.IsCancellationRequested)
         {
-            throw new TimeoutException($"The handler returned after its timeout of {timeout}. "
-                + "Its work may be done, and will be repeated: raise OutboxOptions.HandlerTimeout");
+            throw LoggableMessages.Mark(new TimeoutException($"The handler returned after its timeout of {timeout}. "
+                + "Its work may be done, and will be repeated: raise OutboxOptions.HandlerTimeout"));
         }
 
         void Cancel() => node.Threads.Observers.Run(() => LostTokens.CancelAndIgnoreFailures(cancellation));

@@ -84,7 +84,7 @@ internal sealed class OutboxDispatcher<T>
         }
         catch (Exception failure)
         {
-            return new(cause, new(WallClock, Outbox: None, Problem: ApplyReports.Describe(failure)));
+            return new(cause, new(WallClock, Outbox: None, Problem: FailureText.Describe(failure)));
         }
     }
 

@@ -245,8 +245,7 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
         if (age < Options.AlarmAge) return this with { Lateness = None, AlarmDeadline = Now + (Options.AlarmAge - age) };
         if (Lateness.IsSome && Now < AlarmDeadline) return this;
 
-        var receiver = oldest.Receiver is { } name ? $" for '{name}'" : "";
-        var text = $"The outbox item {oldest.Key}{receiver} has waited for more than {Options.AlarmAge}: {DescribeWait(entry)}";
+        var text = $"The outbox item {oldest.Key} has waited for more than {Options.AlarmAge}: {DescribeWait(entry)}";
         return this with { Lateness = text, AlarmDeadline = Now + AlarmTextDuration };
     }
 

@@ -68,7 +68,8 @@ internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics met
         catch (Exception failure)
         {
             outcome = MetricTagValues.ForOutcome(failure);
-            ExceptionSafeTelemetry.Invoke(() => activity?.AddException(failure));
+            ExceptionSafeTelemetry.Invoke(() => activity?.AddException(
+                FailureText.Redact(failure), new TagList { { "exception.type", failure.GetType().ToString() } }));
             throw;
         }
         finally

@@ -55,7 +55,7 @@ internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine
         catch (Exception failure)
         {
             var content = entry.Payload is Payload.Command command
-                ? $"the command {CommandText.Format(stateMachine.CommandSerializer, command.Bytes)}"
+                ? $"the command {CommandText.FormatContent(stateMachine.CommandSerializer, command.Bytes)}"
                 : "the entry";
             throw Violations.Create($"this release cannot apply {content} at {entry.Index}", failure);
         }

@@ -181,7 +181,7 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
         }
         catch (Exception failure)
         {
-            var problem = $"{value} can no longer be read ({ApplyReports.Describe(failure)})";
+            var problem = $"{value} can no longer be read ({Violations.Describe(failure)})";
             throw CreateViolation(problem, FormatRemedy, failure);
         }
     }

@@ -1,20 +1,21 @@
+using static RxRaft.FailureText;
+
 namespace RxRaft;
 
 /// <summary>Creates the inputs that tell a node about failures of its state machine.</summary>
 internal static class ApplyReports
 {
     /// <param name="omittedCount">The number of failed commands since the last report.</param>
-    public static Input.CommandFailed ForFailedCommand<TCommand>(
-        ISerializer<TCommand> serializer, LogEntry entry, Exception failure, long omittedCount) => new(
+    public static Input.CommandFailed ForFailedCommand(LogEntry entry, Exception failure, long omittedCount) => new(
         entry.Index,
-        Describe(failure) + DescribeCommand(serializer, entry)
+        Describe(failure) + DescribeCommand(entry)
             + (omittedCount > 0 ? TextFormat.Invariant($"; {omittedCount} earlier failures were not logged") : ""));
 
-    public static Input.ApplyStopped ForEntry<TCommand>(ISerializer<TCommand> serializer, LogEntry entry, Exception failure) => new(
+    public static Input.ApplyStopped ForEntry(LogEntry entry, Exception failure) => new(
         entry.Index.Previous,
         $"it cannot apply the entry at {entry.Index}. " + (failure is StateMachineDefectException
             ? $"Correct the state machine and restart the node: {failure.Message.ReplaceLineEndings(" ")}"
-            : $"{GetAdvice(failure)}. {Describe(failure)}{DescribeCommand(serializer, entry)}"));
+            : $"{GetAdvice(failure)}. {Describe(failure)}{DescribeCommand(entry)}"));
 
     public static Input.ApplyStopped ForSnapshot(Snapshot snapshot, LogIndex lastApplied, Exception failure) =>
         new(lastApplied, $"it cannot read the snapshot at {snapshot.LastIncluded}. {GetAdvice(failure)}. {Describe(failure)}");
@@ -43,8 +44,6 @@ internal static class ApplyReports
         : LocalFailures.IsLocal(failure) ? "Remove the cause and restart it"
         : "Restart it with a matching version of the program";
 
-    public static string Describe(Exception failure) => $"{failure.GetType().Name}: {CommandText.ToOneLine(failure.Message ?? "")}";
-
-    private static string DescribeCommand<TCommand>(ISerializer<TCommand> serializer, LogEntry entry) =>
-        entry.Payload is Payload.Command command ? $" (command: {CommandText.Format(serializer, command.Bytes)})" : "";
+    private static string DescribeCommand(LogEntry entry) =>
+        entry.Payload is Payload.Command command ? $" (command: {CommandText.GetName(command.Bytes)})" : "";
 }

@@ -19,9 +19,9 @@ internal sealed class EarlyUseCheck<TState>(IStateMachine<TState> stateMachine)
         remainingChecks--;
         if (!SucceedsAfterUpgrade(state, command, context)) return;
 
-        var text = CommandText.Format(stateMachine.CommandSerializer, command);
+        var name = CommandText.GetName(command);
         throw new StateMachineDefectException(
-            $"the command at {context.Index} ({text}) throws {failure.GetType().Name} because it comes before UpgradeState. "
+            $"the command at {context.Index} ({name}) throws {failure.GetType().Name} because it comes before UpgradeState. "
             + TextFormat.Invariant($"Use a new member only if context.FeatureLevel is above {context.FeatureLevel}"));
     }
 

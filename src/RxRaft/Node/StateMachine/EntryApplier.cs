@@ -146,8 +146,6 @@ internal sealed class EntryApplier<TState>(
         Timers?.Check(isApplying ? replicatedState : null);
     }
 
-    public string FormatCommand(ReadOnlyMemory<byte> command) => CommandText.Format(stateMachine.CommandSerializer, command);
-
     public void End(Exception? reason)
     {
         Meter?.Dispose();
@@ -202,7 +200,7 @@ internal sealed class EntryApplier<TState>(
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
         {
-            stopped = ApplyReports.ForEntry(stateMachine.CommandSerializer, run[offset], failure);
+            stopped = ApplyReports.ForEntry(run[offset], failure);
             return None;
         }
     }
@@ -211,7 +209,7 @@ internal sealed class EntryApplier<TState>(
     {
         earlyUse.OnFailure(exception, State, ((Payload.Command)entry.Payload).Bytes, replicatedState.Context);
         if (failureLimit.Count(clock.Now) is not { } omittedCount) return;
-        failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(stateMachine.CommandSerializer, entry, exception, omittedCount));
+        failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(entry, exception, omittedCount));
     }
 
     private void AnswerRequest(EntryRun run, int offset, Option<RequestOutcome<RaftResult>> outcome)

@@ -45,9 +45,6 @@ internal interface IEntryApplier
     /// <summary>Fires the timers that are due, or forgets them all if the node no longer applies entries.</summary>
     void CheckTimers(bool isWakeUp, bool isApplying);
 
-    /// <summary>Returns a command as text. Thread-safe.</summary>
-    string FormatCommand(ReadOnlyMemory<byte> command);
-
     /// <summary>Ends the stream of states, with the reason of a halt or null.</summary>
     void End(Exception? reason);
 }

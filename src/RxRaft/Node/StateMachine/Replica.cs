@@ -106,10 +106,6 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
             machines[(firstWithTimers + i) % machines.Length].CheckTimers(isWakeUp, isApplying: !HasStopped);
     }
 
-    /// <summary>Returns a command as text, while it is being applied. Thread-safe.</summary>
-    public string FormatCommand(Payload.Command command) =>
-        byNumber.ElementAtOrDefault(command.Request.Session.MachineNumber)?.FormatCommand(command.Bytes) ?? "of a new state machine";
-
     /// <inheritdoc cref="IEntryApplier.End"/>
     public void End(Exception? reason)
     {

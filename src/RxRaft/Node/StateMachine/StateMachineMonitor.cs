@@ -1,17 +1,12 @@
 using System.IO;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
-using System.Runtime.CompilerServices;
-using System.Threading;
 
 namespace RxRaft;
 
 /// <summary>Measures the <see cref="ApplyStatus"/> by sampling what the state machine is doing.</summary>
 /// <param name="progress">Updated by the state machine's worker.</param>
-/// <param name="formatCommand">Returns a command as text. It may run the same code that hangs, so nothing waits for it.</param>
-/// <param name="background">Runs <paramref name="formatCommand"/>.</param>
-internal sealed class StateMachineMonitor(
-    StateMachineProgress progress, Func<Payload.Command, string> formatCommand, IScheduler background)
+internal sealed class StateMachineMonitor(StateMachineProgress progress)
 {
     private const int IdleAfter = 2 * StateMachineSample.Second;
 
@@ -21,8 +16,8 @@ internal sealed class StateMachineMonitor(
     /// <summary>The time between samples. It divides no usual heartbeat interval, because followers get work with heartbeats.</summary>
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(61);
 
-    /// <summary>The work that has blocked last. A box, because the text of a command arrives later, or never.</summary>
-    private StrongBox<StalledWork?> blockedWork = new();
+    /// <summary>The work that has blocked last.</summary>
+    private StalledWork? blockedWork;
 
     /// <summary>Emits an input for each change of the status. Subscribe only once.</summary>
     /// <param name="scheduler">Takes the samples. It must never run the state machine.</param>
@@ -43,7 +38,7 @@ internal sealed class StateMachineMonitor(
         return $"restoring the snapshot at {snapshot.LastIncluded} ({percent} % of {TextFormat.Bytes(snapshot.Size)} read)";
     }
 
-    private static StrongBox<StalledWork?> DescribeTimers() => new(new(LogIndex.Zero, "the search for a timer (GetNextTimer)"));
+    private static StalledWork DescribeTimers() => new(LogIndex.Zero, "the search for a timer (GetNextTimer)");
 
     private static long GetPosition(Stream bytes, long whenClosed)
     {
@@ -60,7 +55,7 @@ internal sealed class StateMachineMonitor(
     private IObservable<Input> Measure(IObservable<StateMachineSample> samples) => samples
         .Scan(LoadHistory.Idle, (history, sample) => history.Add(sample))
         .Do(NoteBlockedWork)
-        .Select(history => history.GetStatus(Volatile.Read(ref blockedWork.Value)))
+        .Select(history => history.GetStatus(blockedWork))
         .SkipWhile(status => status == ApplyStatus.Initial)
         .DistinctUntilChanged()
         .Select(Input (status) => new Input.StateMachineMeasured(status));
@@ -93,31 +88,26 @@ internal sealed class StateMachineMonitor(
     }
 
     /// <remarks>Only work that all nodes do gets an index. For other work, the progress of a follower proves nothing.</remarks>
-    private StrongBox<StalledWork?> DescribeWork(StateMachineActivity activity, LogIndex index) => progress.CurrentWork switch
+    private StalledWork? DescribeWork(StateMachineActivity activity, LogIndex index) => progress.CurrentWork switch
     {
-        null or StateMachineWorkItem.Stop => new(),
-        _ when activity == StateMachineActivity.Answering =>
-            new(new(LogIndex.Zero, $"the synchronous continuation of the request at {index}")),
+        null or StateMachineWorkItem.Stop => null,
+        _ when activity == StateMachineActivity.Answering => new(LogIndex.Zero, $"the synchronous continuation of the request at {index}"),
         _ when activity == StateMachineActivity.CheckingTimers => DescribeTimers(),
         _ when activity == StateMachineActivity.CheckingReplay =>
-            new(new(index, $"comparing the state at {index} with that before the restart") { IsExpected = true, IsReplayCheck = true }),
+            new(index, $"comparing the state at {index} with that before the restart") { IsExpected = true, IsReplayCheck = true },
         StateMachineWorkItem.Apply(var entries) => DescribeEntry(entries.Find(entry => entry.Index == index).IfNone(entries[0])),
-        StateMachineWorkItem.Read => new(new(LogIndex.Zero, "a read (the function passed to ReadAsync)")),
+        StateMachineWorkItem.Read => new(LogIndex.Zero, "a read (the function passed to ReadAsync)"),
         StateMachineWorkItem.CheckTimers => DescribeTimers(),
-        StateMachineWorkItem.TakeSnapshot(var last, _) => new(new(last.Index, $"the start of the snapshot at {last}")),
+        StateMachineWorkItem.TakeSnapshot(var last, _) => new(last.Index, $"the start of the snapshot at {last}"),
         StateMachineWorkItem.Restore(var snapshot, var bytes) =>
-            new(new(snapshot.LastIncluded.Index, DescribeRestore(snapshot, bytes)) { IsExpected = true }),
+            new(snapshot.LastIncluded.Index, DescribeRestore(snapshot, bytes)) { IsExpected = true },
     };
 
-    private StrongBox<StalledWork?> DescribeEntry(LogEntry entry)
+    private static StalledWork DescribeEntry(LogEntry entry) => entry.Payload switch
     {
-        if (entry.Payload is Payload.Configure)
-            return new(new(entry.Index, $"converting the state at {entry.Index} (UpgradeState or ApplyRestore)") { IsExpected = true });
-        if (entry.Payload is not Payload.Command command) return new(new(entry.Index, $"the entry at {entry.Index}"));
-
-        var name = $"the command at {entry.Index}";
-        var work = new StrongBox<StalledWork?>(new(entry.Index, name));
-        background.Schedule(() => Volatile.Write(ref work.Value, new(entry.Index, $"{name} ({formatCommand(command)})")));
-        return work;
-    }
+        Payload.Configure =>
+            new(entry.Index, $"converting the state at {entry.Index} (UpgradeState or ApplyRestore)") { IsExpected = true },
+        Payload.Command command => new(entry.Index, $"the command at {entry.Index} ({CommandText.GetName(command.Bytes)})"),
+        _ => new(entry.Index, $"the entry at {entry.Index}"),
+    };
 }

@@ -178,7 +178,7 @@ internal sealed class StateMachineWorker(
         catch (Exception failure)
         {
             // All nodes would halt at the same entry. The next snapshot runs the same code, and ends the alarm if it succeeds.
-            var problem = $"The state cannot be compared with a snapshot or another node: {ApplyReports.Describe(failure)}";
+            var problem = $"The state cannot be compared with a snapshot or another node: {FailureText.Describe(failure)}";
             return new Input.AlarmChanged(AlarmKind.SnapshotFailed, problem);
         }
     }

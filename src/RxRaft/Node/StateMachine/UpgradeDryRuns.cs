@@ -59,7 +59,7 @@ internal sealed class UpgradeDryRuns(IScheduler background, IScheduler timers, A
         }
         catch (Exception failure)
         {
-            return $"{upgrade} throws, or its result cannot be used: {ApplyReports.Describe(failure)}";
+            return $"{upgrade} throws, or its result cannot be used: {FailureText.Describe(failure)}";
         }
     }
 }

@@ -40,11 +40,12 @@ internal sealed class CommandTable<TState>
     public CommandKind<TState> this[Type command] => byType.TryGetValue(command, out var kind) ? kind : throw CreateUnknown(command);
 
     /// <exception cref="JsonException">The state machine has no command with this stored name.</exception>
-    public CommandKind<TState> this[string name] => byName.TryGetValue(name, out var kind) ? kind : throw new JsonException(
+    public CommandKind<TState> this[string name] => byName.GetValueOrDefault(name) ?? throw LoggableMessages.Mark(new JsonException(
         $"{machine.Name} has no command '{name}'. If it is new, upgrade this program. A stored name must never change. "
-        + "If the command is for another state machine, give that one the same Name at all nodes and clients");
+        + "If the command is for another state machine, give that one the same Name at all nodes and clients"));
 
-    public ArgumentException CreateUnknown(Type command) => new($"{machine.Name} does not know the command {command.Name}: {Remedy}");
+    public ArgumentException CreateUnknown(Type command) =>
+        LoggableMessages.Mark(new ArgumentException($"{machine.Name} does not know the command {command.Name}: {Remedy}"));
 
     /// <returns>Why the type cannot be a command, with the remedy; null if it was added.</returns>
     private string? TryAdd(Type type)

@@ -31,6 +31,9 @@ internal sealed class DeterminismCheck<TState>(
     /// <summary>Writes and reads states. A simulation passes one without its injected faults.</summary>
     public ISerializer<TState> StateSerializer { get; init; } = stateMachine.StateSerializer;
 
+    /// <summary>Whether findings may quote commands and exceptions. Those of a real node become alarms.</summary>
+    private bool ShowsData => tries is not null;
+
     /// <summary>Applies a command, and checks that.</summary>
     public Execution Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
@@ -155,7 +158,7 @@ internal sealed class DeterminismCheck<TState>(
         }
         catch (Exception failure) when (failure is not TypeNotKeptException && !LocalFailures.IsLocal(failure))
         {
-            return (state, state, failure.Message);
+            return (state, state, ShowsData ? failure.Message : $"its serializer throws {failure.GetType().Name}");
         }
     }
 
@@ -193,7 +196,7 @@ internal sealed class DeterminismCheck<TState>(
 
     private string? FindDifference(Execution one, Execution other)
     {
-        if (one.FailureText != other.FailureText) return $"exception ({one.FailureText}, or {other.FailureText})";
+        if (one.FailureText != other.FailureText) return $"exception ({DescribeFailure(one)}, or {DescribeFailure(other)})";
         if (one.Failure is not null) return null;
 
         var (result, otherResult) = (one.Output.Result, other.Output.Result);
@@ -209,8 +212,14 @@ internal sealed class DeterminismCheck<TState>(
 
     private object? GetComparedValue(TState state) => stateMachine.GetComparedValue(state);
 
-    private string Format(ICommand<TState> command) =>
-        CommandText.Format(stateMachine.CommandSerializer, stateMachine.CommandSerializer.ToBytes(command));
+    private string Format(ICommand<TState> command)
+    {
+        var bytes = stateMachine.CommandSerializer.ToBytes(command);
+        return ShowsData ? CommandText.FormatContent(stateMachine.CommandSerializer, bytes) : CommandText.GetName(bytes);
+    }
+
+    private string DescribeFailure(Execution execution) =>
+        ShowsData || execution.Failure is null ? execution.FailureText : execution.Failure.GetType().Name;
 
     /// <summary>Keeps a failure of the check itself from becoming the result of a command.</summary>
     private T? Evaluate<T>(Func<T> check)
@@ -225,7 +234,8 @@ internal sealed class DeterminismCheck<TState>(
         }
         catch (Exception failure) when (!LocalFailures.IsLocal(failure))
         {
-            report($"the states cannot be compared. Correct GetComparedValue, or turn CheckDeterminism off: {failure}");
+            var cause = ShowsData ? $"{failure}" : $"{failure.GetType().Name} {failure.StackTrace}";
+            report($"the states cannot be compared. Correct GetComparedValue, or turn CheckDeterminism off: {cause}");
             return default;
         }
     }

@@ -52,7 +52,7 @@ public sealed class StalledStateMachineTests : IDisposable
         store.RunForMilliseconds(2_500);
 
         Assert.Equal(Followers[1], store.Leader);
-        Assert.Matches("stalled by the command at #.*poison", Assert.Single(Transfers).Problem);
+        Assert.Matches(@"stalled by the command at #\d+", Assert.Single(Transfers).Problem);
     }
 
     [Fact]
@@ -64,7 +64,9 @@ public sealed class StalledStateMachineTests : IDisposable
         store.RunForMilliseconds(30_000);
 
         Assert.Empty(Transfers);
-        Assert.All(Cluster.Nodes, node => Assert.Matches("poison", Assert.Single(Cluster.GetState(node).Alarms).Message));
+        var messages = Cluster.Nodes.Select(node => Assert.Single(Cluster.GetState(node).Alarms).Message).ToList();
+        Assert.All(messages, message => Assert.Matches($"the command at {Cluster.GetState(leader).CommitIndex} ", message));
+        Assert.All(messages, message => Assert.DoesNotMatch("poison", message));
         Assert.Equal(3, reasons.OfType<Reason.AlarmRaised>().Count());
     }
 

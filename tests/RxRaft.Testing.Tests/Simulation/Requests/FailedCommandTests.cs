@@ -21,7 +21,7 @@ public sealed class FailedCommandTests
     }
 
     [Fact]
-    public void Every_node_reports_the_command_as_text()
+    public void Every_node_reports_the_command_without_its_content()
     {
         using var cluster = Accounts.Start(new OldAccount());
         var problems = Seq<string>();
@@ -31,7 +31,7 @@ public sealed class FailedCommandTests
         _ = cluster.Old(S1).ProposeAsync(new OldAccount.Deposit(0));
         cluster.RunFor(TimeSpan.FromSeconds(2));
 
-        const string expected = """ArgumentException: nothing to deposit (command: {"$type":"deposit","Amount":0})""";
+        const string expected = "ArgumentException: nothing to deposit (command: '$type')";
         Assert.Equal([expected, expected, expected], problems.ToArray());
     }
 

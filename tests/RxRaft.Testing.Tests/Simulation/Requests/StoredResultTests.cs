@@ -49,7 +49,7 @@ public sealed class StoredResultTests : IDisposable
             Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[S1].Operators.TryTakeSnapshot()));
         }
 
-        Assert.Matches("1 cannot be kept. The first: ArgumentException: .*infinity", Assert.Single(warnings));
+        Assert.Matches("1 cannot be kept. The first: ArgumentException", Assert.Single(warnings));
     }
 
     [Fact]

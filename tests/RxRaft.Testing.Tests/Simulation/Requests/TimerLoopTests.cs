@@ -72,7 +72,7 @@ public sealed class TimerLoopTests : IDisposable
         cluster.RunFor(7 * Second);
         var alarm = Assert.Single(Alarms);
         Assert.Equal(AlarmKind.TimerStuck, alarm.Kind);
-        Assert.Matches("is in a loop: its command .*77.* Correct Apply", alarm.Message);
+        Assert.Matches("is in a loop: its command 'Clock' .* Correct Apply", alarm.Message);
 
         Propose(new(Clock.Elapsed, Id: 77, Cancels: true));
         cluster.RunFor(0.1 * Second);

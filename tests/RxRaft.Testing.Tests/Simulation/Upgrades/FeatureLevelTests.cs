@@ -149,7 +149,7 @@ public sealed class FeatureLevelTests
     public void Exception_in_an_upgrade_of_the_state_stops_the_node_until_it_is_corrected()
     {
         using var cluster = Accounts.Start(new LevelList(throwsAt: 4));
-        Assert.Matches("cannot apply the entry at #.*level 4", cluster.AwaitAlarm(S1));
+        Assert.Matches("cannot apply the entry at #.*FormatException", cluster.AwaitAlarm(S1));
 
         cluster.Deploy(new LevelList(throwsAt: 0), S1);
 
@@ -162,7 +162,7 @@ public sealed class FeatureLevelTests
         using var cluster = StartOld(Accounts.FrequentSnapshots with { Limits = new() { MaxBacklogBytes = 500 } });
         cluster.Deploy(new NewAccount(declaresReset: false), S1);
         cluster.Await(Reset(cluster, S1));
-        Assert.All(Seq(S2, S3), node => Assert.Matches("cannot apply the entry at #.*reset", cluster.AwaitAlarm(node)));
+        Assert.All(Seq(S2, S3), node => Assert.Matches("cannot apply the entry at #.*JsonException", cluster.AwaitAlarm(node)));
 
         cluster.Deploy(new NewAccount(), S1);
         for (var i = 0; i < 30; i++) cluster.Await(cluster.New(S1).ProposeAsync(new NewAccount.Deposit(1)));

@@ -16,21 +16,11 @@ public sealed class StateMachineMonitorTests
     [Fact]
     public void Stall_names_the_command_within_the_batch()
     {
-        Start(background: clock);
+        Start();
 
         Work(StateMachineActivity.Applying, index: 5, seconds: 2.1);
 
-        Assert.Equal(new StalledWork(new(5), "the command at #5 (5 bytes)"), firstStall);
-    }
-
-    [Fact]
-    public void Stall_is_reported_even_if_formatting_the_command_hangs()
-    {
-        Start(background: new HistoricalScheduler());
-
-        Work(StateMachineActivity.Applying, index: 5, seconds: 2.1);
-
-        Assert.Equal(new StalledWork(new(5), "the command at #5"), firstStall);
+        Assert.Equal(new StalledWork(new(5), "the command at #5 ('name-5')"), firstStall);
     }
 
     [Theory]
@@ -42,7 +32,7 @@ public sealed class StateMachineMonitorTests
         progress.OnQueued(isSnapshot
             ? new StateMachineWorkItem.Restore(new(position, ClusterConfiguration.Of(1), 1), System.IO.Stream.Null)
             : new StateMachineWorkItem.Apply(Seq1(new LogEntry(position, new Payload.Configure(ClusterConfiguration.Of(1))))));
-        new StateMachineMonitor(progress, _ => "", clock).Run(clock)
+        new StateMachineMonitor(progress).Run(clock)
             .Subscribe(input => last = ((Input.StateMachineMeasured)input).Status.Stall);
 
         clock.AdvanceBy(TimeSpan.FromMinutes(9));
@@ -56,7 +46,7 @@ public sealed class StateMachineMonitorTests
     {
         var (bytes, descriptions) = (new System.IO.MemoryStream(new byte[1_000]), new List<string>());
         progress.OnQueued(new StateMachineWorkItem.Restore(new(new(new(1), new(5)), ClusterConfiguration.Of(1), bytes.Length), bytes));
-        new StateMachineMonitor(progress, _ => "", clock).Run(clock)
+        new StateMachineMonitor(progress).Run(clock)
             .Subscribe(input => descriptions.AddRange(((Input.StateMachineMeasured)input).Status.Stall.Map(work => work.Description)));
 
         foreach (var position in (int[])[110, 190, 550])
@@ -75,7 +65,7 @@ public sealed class StateMachineMonitorTests
     [Fact]
     public void Check_of_the_replay_is_named_as_such_and_saturates_nothing()
     {
-        Start(background: clock);
+        Start();
 
         Work(StateMachineActivity.CheckingReplay, index: 5, seconds: 5);
         for (var index = 6UL; index <= 9; index++) Work(StateMachineActivity.Applying, index, seconds: 0.2);
@@ -87,7 +77,7 @@ public sealed class StateMachineMonitorTests
     [Fact]
     public void Long_batch_that_makes_progress_is_no_stall()
     {
-        Start(background: clock);
+        Start();
 
         foreach (var activity in Enum.GetValues<StateMachineActivity>())
             for (var index = 1UL; index <= 9; index++) Work(activity, index, seconds: 1.5);
@@ -99,18 +89,20 @@ public sealed class StateMachineMonitorTests
     public void Idle_state_machine_is_sampled_about_twice_per_second()
     {
         var scheduler = new CountingScheduler();
-        using var _ = new StateMachineMonitor(progress, _ => "", clock).Run(scheduler).Subscribe();
+        using var _ = new StateMachineMonitor(progress).Run(scheduler).Subscribe();
 
         scheduler.AdvanceBy(TimeSpan.FromSeconds(100));
 
         Assert.InRange(scheduler.Count, 200, 250);
     }
 
-    private void Start(IScheduler background)
+    private static byte[] CreateCommand(int index) => System.Text.Encoding.UTF8.GetBytes($$"""{"name-{{index}}":"private"}""");
+
+    private void Start()
     {
         progress.OnQueued(new StateMachineWorkItem.Apply(toSeq(Range(1, 9)).Map(index =>
-            new LogEntry(new(new(1), new((ulong)index)), new Payload.Command(default, 0, new byte[index]))).Strict()));
-        new StateMachineMonitor(progress, command => $"{command.Bytes.Length} bytes", background).Run(clock)
+            new LogEntry(new(new(1), new((ulong)index)), new Payload.Command(default, 0, CreateCommand(index)))).Strict()));
+        new StateMachineMonitor(progress).Run(clock)
             .Select(input => ((Input.StateMachineMeasured)input).Status)
             .Subscribe(status => (firstStall, wasSaturated) = (firstStall | status.Stall, wasSaturated || status.IsSaturated));
     }

@@ -66,7 +66,7 @@ internal sealed class DeployScenario(IReadOnlyList<ServiceNode> nodes, LedgerCli
     {
         BeginStep("Send a command that throws");
         Expect(await Nodes[0].BookAsync("deposit", "too-much", long.MaxValue), 422, "OverflowException");
-        foreach (var node in Nodes) await ExpectLogAsync("failed and changed nothing(?=.*too-much)(?=.*OverflowException)", node);
+        foreach (var node in Nodes) await ExpectLogAsync("failed and changed nothing: OverflowException.*'deposit'", node);
         await WaitForBookingsAsync();
     }
 

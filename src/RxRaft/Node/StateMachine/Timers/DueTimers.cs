@@ -29,7 +29,7 @@ internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, Clie
     /// <summary>Why a timer is stuck; null if none is.</summary>
     public string? Problem => elapsedClock.Backoff.Problem ?? wallClock.Backoff.Problem;
 
-    /// <summary>The command of a timer that has set itself to "now" for too long; null if there is none.</summary>
+    /// <summary>The name of the command of a timer that has set itself to "now" for too long; null if there is none.</summary>
     public string? LoopingCommand =>
         elapsedClock.Loop.IsAlarming ? elapsedClock.Loop.Command
         : wallClock.Loop.IsAlarming ? wallClock.Loop.Command
@@ -67,7 +67,7 @@ internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, Clie
             IsNextUnknown = true;
             var backoff = elapsedClock.Backoff;
             backoff.OnDue(long.MinValue, default, now);
-            if (now >= backoff.RetryAt) backoff.OnFailure($"GetNextTimer throws {ApplyReports.Describe(failure)}", now);
+            if (now >= backoff.RetryAt) backoff.OnFailure($"GetNextTimer throws {FailureText.Describe(failure)}", now);
             return default;
         }
     }
@@ -81,8 +81,10 @@ internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, Clie
     /// <param name="now">The node's time.</param>
     public Lookahead? FindDue(RaftTimer<TState> next, TState state, ApplyContext context, bool allowsWallClock, MonotonicTime now) =>
         SelectDue(next, context, allowsWallClock, now) is { } first
-            ? new(() => Collect(first, next, state, context, allowsWallClock, now), () => Format(tried!.Bytes), context.Term, now)
+            ? new(() => Collect(first, next, state, context, allowsWallClock, now), GetTriedName, context.Term, now)
             : null;
+
+    private string GetTriedName() => CommandText.GetName(tried!.Bytes);
 
     private Seq<Proposal> Collect(
         DueTimer first, RaftTimer<TState> next, TState state, ApplyContext context, bool allowsWallClock, MonotonicTime now)
@@ -105,7 +107,7 @@ internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, Clie
                 problem = SameValue.IsProven(state, after) ? "changes nothing"
                     : backoff.HasRepeatedTooLong(now) ? "has stayed the next one for a minute"
                     : null;
-            if (problem is not null) backoff.OnFailure($"its command {Format(serialized)} {problem}", now);
+            if (problem is not null) backoff.OnFailure($"its command {CommandText.GetName(serialized)} {problem}", now);
 
             // The search costs calls of Apply. So it runs once in a batch, unless a known loop may hide among other timers.
             ref var searches = ref clock == elapsedClock ? ref searchesElapsed : ref searchesWallClock;
@@ -189,7 +191,7 @@ internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, Clie
                 (after, next) = Fire(after, command, onTime with { Index = context.Index + length });
             }
 
-            clock.Loop = clock.Loop.Observe(Format(timer.Bytes), backdating: new(checked(timer.Due - nextDue)), now);
+            clock.Loop = clock.Loop.Observe(CommandText.GetName(timer.Bytes), backdating: new(checked(timer.Due - nextDue)), now);
             return true;
         }
         catch (Exception)
@@ -217,7 +219,7 @@ internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, Clie
         }
         catch (Exception failure)
         {
-            return (default, ApplyReports.Describe(failure));
+            return (default, FailureText.Describe(failure));
         }
     }
 
@@ -231,14 +233,12 @@ internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, Clie
         }
         catch (Exception failure)
         {
-            return (state, $"throws {ApplyReports.Describe(failure)}");
+            return (state, $"throws {FailureText.Describe(failure)}");
         }
     }
 
     private bool IsStillNext(RaftTimer<TState> next, DueTimer fired) => fired.Clock.Find(next)
         .Exists(timer => timer.Due == fired.Due && Serialize(timer.Command).Bytes.Span.SequenceEqual(fired.Bytes.Span));
-
-    private string Format(ReadOnlyMemory<byte> command) => CommandText.Format(stateMachine.CommandSerializer, command);
 
     /// <param name="Due">In ticks of its clock.</param>
     private sealed record DueTimer(TimerClock Clock, long Due, ICommand<TState> Command, ReadOnlyMemory<byte> Bytes);

@@ -8,10 +8,10 @@ namespace RxRaft;
 /// leader look less healthy than its followers.
 /// </remarks>
 /// <param name="collect">Returns at least one command. It may take any time.</param>
-/// <param name="formatCommand">Returns the command that is being applied, as text.</param>
+/// <param name="getCommandName">Returns the name of the command that is being applied.</param>
 /// <param name="term">That of the leader.</param>
 /// <param name="start">On the node's clock.</param>
-internal sealed class Lookahead(Func<Seq<Proposal>> collect, Func<string> formatCommand, Term term, MonotonicTime start)
+internal sealed class Lookahead(Func<Seq<Proposal>> collect, Func<string> getCommandName, Term term, MonotonicTime start)
 {
     private readonly TaskCompletionSource<Seq<Proposal>> result = new();
 
@@ -46,6 +46,6 @@ internal sealed class Lookahead(Func<Seq<Proposal>> collect, Func<string> format
     /// <summary>Returns the message for <see cref="AlarmKind.TimerHangs"/>; null if there is no reason for it.</summary>
     public string? DescribeHang(MonotonicTime now) => HasEnded || now - start < Supervisor.StuckAfter
         ? null
-        : $"The command of a timer has not returned for {Supervisor.StuckAfter.TotalSeconds} s: {formatCommand()}. Let it do less in one "
+        : $"The command of a timer has not returned for {Supervisor.StuckAfter.TotalSeconds} s: {getCommandName()}. Let it do less in one "
             + "step. If it never returns, remove that item with another command, and restart the node";
 }

@@ -48,7 +48,8 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
         }
         catch (Exception failure)
         {
-            Report(() => $"has thrown for {DescribeCommands(before, after)}: {CommandText.ToOneLine(failure.Message)}", failure);
+            var shown = services.ShowsData ? failure : FailureText.Redact(failure);
+            Report(() => $"has thrown for {DescribeCommands(before, after)}: {CommandText.ToOneLine(shown.Message)}", shown);
             return null;
         }
     }
@@ -63,9 +64,13 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
         $"has missed a change of {Describe(result)}, so its observers got it late. "
         + "To find the command, run a simulation, or set CheckDeterminism");
 
-    private static string Describe(LiveResult result) => result.Argument.Bytes is []
-        ? "the result"
-        : $"the result for {CommandText.ToOneLine(Encoding.UTF8.GetString(result.Argument.Bytes))}";
+    private string Describe(LiveResult result) =>
+        result.Argument.Bytes is [] ? "the result"
+        : services.ShowsData ? $"the result for {CommandText.ToOneLine(Encoding.UTF8.GetString(result.Argument.Bytes))}"
+        : "the result for one argument";
+
+    private string Describe(ReadOnlyMemory<byte> command) =>
+        services.ShowsData ? CommandText.FormatContent(services.CommandSerializer, command) : CommandText.GetName(command);
 
     private void Report(Func<string> describe, Exception? failure = null)
     {
@@ -82,7 +87,7 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
         var examples = commands.GroupBy(FindType)
             .OrderBy(sameType => commandRules.Any(rule => rule.CommandType.IsAssignableFrom(sameType.Key)))
             .Take(MaxNamedCommands)
-            .Select(sameType => $"{sameType.Key?.Name} {CommandText.Format(services.CommandSerializer, sameType.First())}");
+            .Select(sameType => $"{sameType.Key?.Name} {Describe(sameType.First())}");
         var text = string.Join(", ", examples);
         return commands.Count == 1 ? $"the command {text}" : $"one of {commands.Count} commands (such as {text})";
     }
@@ -95,7 +100,7 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
         }
         catch (Exception)
         {
-            return null;        // the message still has the bytes
+            return null;        // the message still has the stored name
         }
     }
 

@@ -19,6 +19,9 @@ internal sealed record LiveQueryServices<TState>(
     Action<string, Exception?> ReportWrongKeys)
 {
     public FeedWindow<TState, RaftResult> Window => Feed.Window;
+
+    /// <summary>Whether reports may quote commands, arguments and exceptions, because they fail a simulation and reach no log.</summary>
+    public bool ShowsData { get; init; }
 }
 
 /// <summary>The local and remote observers of one state machine at a node, grouped by their queries. Thread-safe.</summary>
