@@ -74,13 +74,11 @@ internal sealed class StatusAccess
             return await FilterAsync(context, next, dataPolicies).ConfigureAwait(false);
 
         var required = await PolicyFilter.FindRequiredAsync(context.HttpContext, status.metadata).ConfigureAwait(false);
-        return await ((status.statusPolicy, required) switch
-        {
-            ({ } first, { } second) => first.InvokeAsync(context, passed => second.InvokeAsync(passed, next)),
-            ({ } only, null) => only.InvokeAsync(context, next),
-            (null, { } only) => only.InvokeAsync(context, next),
-            (null, null) => FilterAsync(context, next, [.. dataPolicies, .. status.dataPolicies]),
-        }).ConfigureAwait(false);
+        var guarded = required is null ? next : passed => required.InvokeAsync(passed, next);
+        if (status.statusPolicy is { } named) return await named.InvokeAsync(context, guarded).ConfigureAwait(false);
+        if (required is not null) return await guarded(context).ConfigureAwait(false);
+
+        return await FilterAsync(context, next, [.. dataPolicies, .. status.dataPolicies]).ConfigureAwait(false);
     }
 
     private static async Task<bool> MeetsAnyAsync(HttpContext http, PolicyFilter[] policies)
@@ -99,10 +97,10 @@ internal sealed class StatusAccess
             return await chosen.InvokeAsync(context, next).ConfigureAwait(false);
         if (isDevelopment) return await next(context).ConfigureAwait(false);
         if (defaults is not [var first, .. var others]) return Problems.Create(StatusCodes.Status403Forbidden, NoPolicy);
+        if (await MeetsAnyAsync(http, others).ConfigureAwait(false)) return await next(context).ConfigureAwait(false);
 
         // The first policy explains a refusal.
-        var meetsOther = await MeetsAnyAsync(http, others).ConfigureAwait(false);
-        return await (meetsOther ? next(context) : first.InvokeAsync(context, next)).ConfigureAwait(false);
+        return await first.InvokeAsync(context, next).ConfigureAwait(false);
     }
 
     private async Task<PolicyFilter?> FindChosenPolicyAsync(HttpContext http)

@@ -14,6 +14,8 @@ internal static class CommandText
     public static string GetName(ReadOnlyMemory<byte> bytes)
     {
         const string Unknown = "no name";
+        if (!bytes.Span.TrimStart(" \t\r\n"u8).StartsWith("{"u8)) return Unknown;
+
         try
         {
             var reader = new Utf8JsonReader(bytes.Span);
