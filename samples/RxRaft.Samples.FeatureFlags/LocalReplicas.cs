@@ -37,6 +37,7 @@ internal static class LocalReplicas
         [
             $"--Urls=http://127.0.0.1:{5000 + id}", $"--Token={GetToken()}",
             $"--Raft:Id={id}", $"--Raft:Listen=127.0.0.1:{7000 + id}", $"--Raft:DataDirectory=data/{id}",
+            "--Raft:IsDataDisposable=true",         // a demo starts anew when its data is deleted
             .. FirstMembers.Append(id).Select(peer => $"--Raft:Peers:{peer}=127.0.0.1:{7000 + peer}"),
         ];
     }

@@ -41,6 +41,7 @@ internal sealed record LocalProcesses(string Data, int Port, string? Certificate
     [
         $"--Urls={GetUrl(id)}", $"--MailDirectory={Path.Combine(Data, "mails")}", "--Raft:Cluster=orders", $"--Raft:Id={id}",
         $"--Raft:Listen={GetRaftAddress(id)}", $"--Raft:DataDirectory={Path.Combine(Data, $"{id}")}",
+        "--Raft:IsDataDisposable=true",         // a demo starts anew when its data is deleted
         .. Replicas.Select(peer => $"--Raft:Peers:{peer}={GetRaftAddress(peer)}"),
         "--Logging:LogLevel:Default=Warning", "--Logging:Console:FormatterName=simple",
         "--Logging:Console:FormatterOptions:SingleLine=true",

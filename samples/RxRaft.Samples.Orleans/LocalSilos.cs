@@ -41,6 +41,7 @@ internal sealed class LocalSilos : IAsyncDisposable
                 [
                     typeof(LocalSilos).Assembly.Location, $"--Silo={number}", $"--Raft:Id={number}",
                     $"--Raft:Listen=127.0.0.1:{7400 + number}", $"--Raft:DataDirectory={Path.Combine(directory, name)}",
+                    "--Raft:IsDataDisposable=true",         // a demo starts anew when its data is deleted
                 ])
                 .WithStandardOutputPipe(PipeTarget.ToDelegate(line => Console.WriteLine(line)))
                 .WithStandardErrorPipe(PipeTarget.ToDelegate(line => Console.Error.WriteLine(line)))

@@ -109,7 +109,9 @@ public static class RaftClusterExtensions
     /// <remarks>A node creates its files at their full size, and those for production are needlessly large here.</remarks>
     private static IResourceBuilder<DotnetProjectResource> WithStorage(
         this IResourceBuilder<DotnetProjectResource> node, string prefix, string path) =>
-        node.WithEnvironment($"{prefix}DataDirectory", path).WithEnvironment($"{prefix}Storage__SegmentBytes", "262144");
+        node.WithEnvironment($"{prefix}DataDirectory", path)
+            .WithEnvironment($"{prefix}IsDataDisposable", "true")       // also if a launch profile names another environment
+            .WithEnvironment($"{prefix}Storage__SegmentBytes", "262144");
 
     /// <remarks>Aspire kills a process about 12 s after the request to stop. A handover can take three times its timeout.</remarks>
     private static IResourceBuilder<DotnetProjectResource> WithQuickStop(

@@ -18,11 +18,13 @@ public static class Raft
     /// <param name="maxLibraryLevel">The highest library level of the node. A higher one only imitates a later version.</param>
     /// <param name="stateMachines">All state machines of the node. By default a main one at level 1.</param>
     /// <param name="contracts">The contracts of all levels of these state machines. By default the cluster records no contracts.</param>
+    /// <param name="requiresCreation">See <see cref="IdentityState.RequiresCreation"/>.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
         NodeId self, ClusterConfiguration listedMembers, ProtocolOptions settings, PersistentState recovered, ulong startId,
         string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel,
-        IReadOnlyList<StateMachineSupport>? stateMachines = null, IReadOnlyList<RecordedContract>? contracts = null)
+        IReadOnlyList<StateMachineSupport>? stateMachines = null, IReadOnlyList<RecordedContract>? contracts = null,
+        bool requiresCreation = false)
     {
         var level = recovered.Log.Configuration.Metadata.LibraryLevel;
         Require(level <= maxLibraryLevel,
@@ -38,7 +40,7 @@ public static class Raft
         var started = stored.ResetElectionDeadline() with
         {
             CommitIndex = committed,
-            Identity = stored.Identity with { Contracts = contracts ?? ValueList<RecordedContract>.Empty },
+            Identity = stored.Identity with { Contracts = contracts ?? ValueList<RecordedContract>.Empty, RequiresCreation = requiresCreation },
         };
         var dropsDigest = !settings.CheckReplay && recovered.Metadata?.ReplayDigest is not null;
         return ReportStart(started, dropsDigest)

@@ -52,7 +52,7 @@ public static class RaftServiceCollectionExtensions
     /// A <see cref="TimeProvider"/> and an <see cref="IScheduler"/> are added as by <c>AddRaft</c>. The client connects when it is first
     /// needed, and logs its connections. The host starts without the cluster, but not with an option that is wrong or unknown.
     /// <para>
-    /// In the environment Development, a client without <see cref="RaftClientOptions.Addresses"/> gets a local voter (a single in-memory
+    /// In the environment Development, a client without <c>Cluster</c>, <c>Addresses</c> and <c>Tls</c> gets a local voter (an in-memory
     /// node in its own process), and logs a warning. That voter runs the client's state machines, but no outbox. After
     /// <c>UseInMemoryRaft</c>, and while a build writes OpenAPI documents, a client gets such a voter even with addresses. Otherwise,
     /// addresses are required.

@@ -19,6 +19,12 @@ internal sealed class NodeAnswers(IReadOnlyList<NodeAnswer> all)
     /// <summary>Whether the nodes have the logs of different clusters. A blank node belongs to none.</summary>
     public bool AreOfSeveralClusters => statuses.Where(HasLog).DistinctBy(status => status.Node.ClusterIdentity).Count() > 1;
 
+    /// <summary>The view of a node that belongs to a cluster; null if all that answer are blank.</summary>
+    public ClusterStatus? OfMember => statuses.FirstOrDefault(status => status.Node.ClusterIdentity != ClusterIdentity.None);
+
+    /// <summary>Why an address has not answered; null if all have.</summary>
+    public ToolException? FirstFailure => all.Select(answer => answer.Failure).FirstOrDefault(failure => failure is not null);
+
     /// <summary>Returns the addresses to which a request may be sent.</summary>
     /// <remarks>A frozen process would accept a change now, and execute it at any later time. So each must have answered.</remarks>
     /// <exception cref="ToolException">There is none, or it is unclear which cluster is meant.</exception>

@@ -48,6 +48,7 @@ internal sealed class LocalNode : IAsyncDisposable
             {
                 Id = options.Self,
                 InitialConfiguration = ClusterConfiguration.OfNodes(toSeq(options.Cluster.Keys)),
+                IsDataDisposable = true,        // the counter is only for experiments
                 Transport = transport,
                 Storage = storage,
                 Protocol = options.Settings,

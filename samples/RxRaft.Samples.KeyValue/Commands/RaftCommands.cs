@@ -18,9 +18,11 @@ internal static class RaftCommands
         (2 or 3, "ADD") when ParseId(request) is var id =>
             Change((raft, token) => raft.AddMemberAsync(id, request.ArgumentCount == 3 ? $"{request[2]}" : null, token)),
         (2, "REMOVE") when ParseId(request) is var id => Change((raft, token) => raft.RemoveMemberAsync(id, token)),
+        (1, "BOOTSTRAP") => Change((raft, token) => raft.BootstrapAsync(token)),
         (1, "TRANSFER") => Change((raft, token) => raft.TransferLeadershipAsync(target: null, token)),
         (2, "TRANSFER") when ParseId(request) is var id => Change((raft, token) => raft.TransferLeadershipAsync(id, token)),
-        _ => throw new BadRequestException("ERR use RAFT MEMBERS, RAFT ADD id [host:port], RAFT REMOVE id or RAFT TRANSFER [id]"),
+        _ => throw new BadRequestException(
+            "ERR use RAFT MEMBERS, RAFT ADD id [host:port], RAFT REMOVE id, RAFT TRANSFER [id] or RAFT BOOTSTRAP"),
     };
 
     /// <summary>Adds the commands of this program to a message in which RxRaft asks for a change of the members.</summary>

@@ -54,6 +54,9 @@ internal static class NodeHost
         raft.Protocol       = options.Settings;
         raft.RequestTimeout = Timeout.InfiniteTimeSpan;    // StoreRequests has a timeout that also covers the wait for a leader
 
+        // A local cluster is a demo. Separate nodes wait for RAFT BOOTSTRAP, so that lost disks do not become an empty store.
+        if (options.StopsWithParent) raft.IsDataDisposable = true;
+
         // Nodes with a parent all stop together, so that no node is left to take over.
         raft.TransferLeadershipOnShutdown = !options.StopsWithParent;
         raft.LeadershipTransferTimeout    = 2 * options.Settings.MaxElectionTimeout;

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Text.Json.Serialization;
 
 namespace RxRaft.Protocol;
 
@@ -23,6 +24,10 @@ public sealed record IdentityState(NodeMetadata Stored, DiscoveryState Discovery
 
     /// <summary>The contracts of all levels that the node's program supports. As leader, the node records them in the cluster.</summary>
     public IReadOnlyList<RecordedContract> Contracts { get; init => field = value.ToValueList(); } = ValueList<RecordedContract>.Empty;
+
+    /// <summary>Whether the node bootstraps a cluster only on request, or with <see cref="NodeMetadata.MayCreateCluster"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RequiresCreation { get; init; }
 
     /// <summary>What the node says about itself.</summary>
     public NodeInfo Info => Stored.Info;

@@ -76,11 +76,15 @@ public sealed record NodeMetadata(
     /// <summary>The latest digest for <see cref="ProtocolOptions.CheckReplay"/>; null if there is none.</summary>
     public StateDigest? ReplayDigest { get; init; }
 
+    /// <summary>Whether an operator has marked this storage, while it was blank, as the beginning of a new cluster.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayCreateCluster { get; init; }
+
     /// <summary>Whether all members are equal. The generated method would start LanguageExt's scan of all types.</summary>
     public bool Equals(NodeMetadata? other) =>
         other is not null && Info == other.Info && PromisedTimeout == other.PromisedTimeout
         && FirstConfiguration == other.FirstConfiguration && AbandonedDisk.IsSameAs(other.AbandonedDisk)
-        && ReplayDigest == other.ReplayDigest && ReplacedDisks.HasSameItems(other.ReplacedDisks)
+        && ReplayDigest == other.ReplayDigest && ReplacedDisks.HasSameItems(other.ReplacedDisks) && MayCreateCluster == other.MayCreateCluster
         && Peers.Keys.HasSameItems(other.Peers.Keys) && Peers.Values.HasSameItems(other.Peers.Values);
 
     /// <inheritdoc/>

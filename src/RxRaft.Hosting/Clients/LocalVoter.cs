@@ -21,8 +21,8 @@ internal sealed class LocalVoter(LocalVoter.Setup setup, IServiceProvider applic
     public static string? FindReason(RaftClientOptions options, IHostEnvironment? host) =>
         OpenApiBuild.IsRunning ? OpenApiBuild.Reason
         : options.UsesLocalVoter ? "UseInMemoryRaft was called"
-        : options.Addresses is not { Count: > 0 } && host?.IsDevelopment() == true
-            ? "The Raft client has no Addresses, and the environment is Development"
+        : host?.IsDevelopment() == true && !MentionsCluster(options)
+            ? "The Raft client has no Cluster and no Addresses, and the environment is Development"
         : null;
 
     /// <summary>Starts the node, and returns the options with which the client reaches it.</summary>
@@ -53,6 +53,10 @@ internal sealed class LocalVoter(LocalVoter.Setup setup, IServiceProvider applic
     public ValueTask DisposeAsync() => services?.DisposeAsync() ?? default;
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    /// <remarks>Incomplete options are never completed: replicas that only lack their addresses would each hold every lock.</remarks>
+    private static bool MentionsCluster(RaftClientOptions options) =>
+        !string.IsNullOrEmpty(options.Cluster) || options.Addresses is { Count: > 0 } || options.Tls is not null;
 
     /// <summary>The voter serves until it is disposed, because the application needs it during its shutdown.</summary>
     private sealed class NoLifetime : IHostApplicationLifetime

@@ -32,6 +32,7 @@ internal static class DataGenerations
     {
         using var mark = File.Create(GetDirectory(volume, generation) + Suffix);
         mark.Flush(flushToDisk: true);
+        DirectorySync.Flush(volume);
     }
 
     private static string GetDirectory(string volume, int generation) =>

@@ -64,6 +64,7 @@ internal sealed class NodeFactory(
                 Journal                       = resources.Journal,
                 CheckDeterminism              = options.CheckDeterminism,
                 AcceptContract                = options.AcceptContract,
+                IsDataDisposable              = resources.Storage is InMemoryStorage ? true : options.IsDataDisposable,
                 IsDevelopment                 = hostEnvironment?.IsDevelopment() ?? false,
                 Host                          = hooks,
             });

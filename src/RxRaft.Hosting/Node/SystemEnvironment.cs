@@ -18,6 +18,8 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
 
     public NodeResources Open(RaftOptions options, ResolvedRaftOptions resolved, NodeEventLogger eventLogger)
     {
+        if (ClusterCreation.IsRequested(Environment.GetCommandLineArgs())) Environment.Exit(ClusterCreation.Run(options, resolved));
+
         var (storage, closeStorage) = OpenStorage(options, resolved);
         Journal? journal = null;
         try
@@ -45,6 +47,7 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
     public RaftNode StartNode(NodeStarter start, RaftNodeOptions options)
     {
         var node = start(options);
+        LogCreationCommand(node);
         if (generation is var (volume, number))
             node.Runtime.Observers.States
                 .Where(state => state is { IsVoter: true, IsServicePaused: false, LeaderId.IsSome: true })
@@ -60,6 +63,13 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
         await transport.DisposeAsync().ConfigureAwait(false);
         closeStorage();
     }
+
+    /// <summary>Logs the command only when all nodes are known to be blank. A node that replaces a lost disk must not suggest it.</summary>
+    private void LogCreationCommand(RaftNode node) => node.Runtime.Observers.States
+        .TakeWhile(state => state.HasNeverJoined)
+        .Where(Bootstrap.LacksOnlyPermission)
+        .Take(1)
+        .Subscribe(_ => RunLogging(() => logger.ClusterNotCreated(node.Id, ClusterCreation.FormatCommand())));
 
     private void MarkRestored(NodeId node, string volume, int number)
     {

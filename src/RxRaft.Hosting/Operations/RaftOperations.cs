@@ -137,7 +137,7 @@ public sealed class RaftOperations
         }
     }
 
-    /// <summary>Creates an empty cluster without the listed nodes that do not answer: see <see cref="RaftNode.BootstrapAsync"/>.</summary>
+    /// <summary>Creates an empty cluster of the listed nodes that answer: see <see cref="RaftNode.BootstrapAsync"/>.</summary>
     /// <exception cref="RaftRequestException">The request has failed.</exception>
     public async Task BootstrapAsync(CancellationToken cancellationToken = default) =>
         await (await GetNodeAsync(cancellationToken).ConfigureAwait(false)).BootstrapAsync(cancellationToken).ConfigureAwait(false);

@@ -31,8 +31,9 @@ public sealed record RaftOptions : CommonNodeOptions
 
     /// <summary>
     /// Addresses of all nodes by id, including this one. An address is a host name or an IP address, and a port. Host names are
-    /// resolved again after a failure. If all these nodes answer and are blank, they bootstrap a cluster. If some already belong to a
-    /// cluster, its leader adds this node, unless it was removed before. The list never removes a member.
+    /// resolved again after a failure. If all these nodes answer and are blank, they can become a new cluster: see
+    /// <see cref="CommonNodeOptions.IsDataDisposable"/>. If some already belong to a cluster, its leader adds this node, unless it was
+    /// removed before. The list never removes a member.
     /// This node announces its own entry. It learns the addresses of members that are added or move later from the log.
     /// </summary>
     public Dictionary<string, string> Peers { get; init; } = [];

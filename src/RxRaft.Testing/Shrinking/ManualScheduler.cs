@@ -6,7 +6,7 @@ namespace RxRaft.Testing;
 
 /// <summary>A scheduler that runs its actions only in <see cref="RunAll"/>.</summary>
 /// <remarks>Its time never advances, so it ignores delayed actions.</remarks>
-internal sealed class ManualScheduler : IScheduler
+internal sealed class ManualScheduler : IVirtualScheduler
 {
     private readonly Queue<Action> pendingActions = new();
 

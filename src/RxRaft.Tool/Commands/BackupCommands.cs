@@ -14,7 +14,7 @@ internal static class BackupCommands
         var keep = new Option<ulong?>("--keep")
         {
             HelpName = "count",
-            Description = "Treat the argument as a directory, name the backup by its date, and keep only this many backups there.",
+            Description = "Treat the argument as a directory, name the backup by its date, and keep this many of this cluster there.",
             CustomParser = CommandExtensions.ParseNumber,
         };
         return new Command("backup", "Save the state of the cluster in one file.") { file, stale, force, keep, data }
@@ -26,7 +26,7 @@ internal static class BackupCommands
                 var info = input.GetDirectory(data) is { } directory
                     ? await Save(destination => ReadDirectoryAsync(directory, destination, output, cancellationToken))
                     : await SaveFromBestNodeAsync(input, input.GetValue(stale), Save, output, cancellationToken);
-                series?.DeleteOld(latest: path);
+                series?.DeleteOld(path, info, cancellationToken);
                 output.Print(info, $"Saved {path}: {Describe(info)}");
                 return ExitCode.Success;
 
@@ -133,7 +133,7 @@ internal static class BackupCommands
 
             var info = BackupFile.Verify(unfinished, output.TrackBytes("Checking"), cancellationToken);
             FileSharing.RetryChange(() => File.Move(unfinished, path, mayReplace));
-            if (!OperatingSystem.IsWindows()) Libc.SyncDirectory(GetFolder(path)!);
+            DirectorySync.Flush(GetFolder(path)!);
             return info;
         }
         finally

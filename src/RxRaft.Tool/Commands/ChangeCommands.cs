@@ -124,14 +124,51 @@ internal static class ChangeCommands
             });
     }
 
-    public static Command CreateBootstrap() =>
-        new Command("bootstrap", "Create an EMPTY cluster of blank nodes, without the listed ones that do not answer.")
-            .WithChange(async (_, client, output, cancellationToken) =>
+    public static Command CreateBootstrap()
+    {
+        var before = new Option<ulong?>("--before")
+        {
+            HelpName = "unix-time",
+            Description = "For an installer: wait for all nodes, accept an existing cluster, and create none after this time.",
+            CustomParser = ParseNumber,
+        };
+        return new Command("bootstrap", "Create an EMPTY cluster of blank nodes, without the listed ones that do not answer.") { before }
+            .WithChange(async (input, client, output, cancellationToken) =>
             {
+                if (input.GetValue(before) is { } end && await FindInstalledAsync(client, end, output, cancellationToken) is { } existing)
+                {
+                    output.Print(existing, $"The cluster {existing.Cluster} exists already. Nothing was changed.");
+                    return;
+                }
+
                 var change = client.ChangeAsync(HttpMethod.Put, "bootstrap", body: null, cancellationToken);
                 var status = await ShowWaitAsync(change, "Waiting for missing nodes", output);
                 output.Print(status, [$"Created the empty cluster {status.Cluster}.", .. StatusText.FormatMembers(status)]);
             });
+    }
+
+    /// <summary>Returns the status of the cluster if it exists, and null if an installer may create it now.</summary>
+    /// <param name="end">In seconds since 1970. An installer's job can run again much later, when blank nodes mean lost data.</param>
+    private static async Task<ClusterStatus?> FindInstalledAsync(
+        ClusterClient client, ulong end, Output output, CancellationToken cancellationToken)
+    {
+        string? reported = null;
+        while (true)
+        {
+            var answers = await client.AskAllAsync(cancellationToken);
+            if (answers.OfMember is { } existing) return existing;
+
+            var isLate = (ulong)DateTimeOffset.UtcNow.ToUnixTimeSeconds() >= end;
+            if (answers.FirstFailure is not { } failure)
+                return !isLate ? null : throw new ToolException(ExitCode.Refused, "No node has any data, and the time of --before has "
+                    + "passed. If the data was lost, restore a backup. To create an empty cluster, leave that option out");
+            if (isLate || failure.Code != ExitCode.Unavailable) throw failure;
+
+            if (failure.Message != reported) output.Warn($"Waiting for all nodes: {failure.Message}");
+            reported = failure.Message;
+            await Task.Delay(ProgressInterval, cancellationToken);
+        }
+    }
 
     private static Argument<string> CreateNodeArgument() => new("node") { Description = "The id of the node, such as 4." };
 

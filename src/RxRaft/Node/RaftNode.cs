@@ -18,7 +18,10 @@ public sealed class RaftNode : IRaftNode, IAsyncDisposable
     /// <summary>The requests of operators, with their outcomes as values.</summary>
     internal OperatorRequests Operators => Runtime.Operators;
 
-    /// <summary>Starts a node. On blank storage it bootstraps a cluster with the listed members, or joins theirs.</summary>
+    /// <summary>
+    /// Starts a node. On blank storage it joins the cluster of the listed members. If they are all blank, nodes with a state machine wait
+    /// for <see cref="BootstrapAsync"/>, unless <see cref="CommonNodeOptions.IsDataDisposable"/> applies. Others bootstrap a cluster.
+    /// </summary>
     /// <param name="options"><see cref="RaftNodeOptions.InitialConfiguration"/> is required.</param>
     /// <param name="stateMachines">The same at every node, in any order: none, or up to 16 besides the one named <c>main</c>.</param>
     /// <exception cref="ArgumentException">
@@ -97,10 +100,10 @@ public sealed class RaftNode : IRaftNode, IAsyncDisposable
     public long RejectedMessageCount => Runtime.Senders.RejectedCount;
 
     /// <summary>
-    /// Creates a new, empty cluster without the listed members that do not answer. Any data on these members is given up: they are
-    /// rejected until their storage is wiped, and then join by themselves. Not needed if all members run.
+    /// Creates a new, empty cluster. Call it once, at the node with the lowest id. Listed members that do not answer are left out, and any
+    /// data on them is given up: they are rejected until their storage is wiped, and then join by themselves.
     /// </summary>
-    /// <returns>Completes when this node has stored the first configuration, after waiting at least 2 s for missing members.</returns>
+    /// <returns>Completes when this node has stored the first configuration. It waits at least 2 s for missing members.</returns>
     /// <exception cref="RaftRequestException">
     /// <see cref="RequestFailure.Rejected"/> if a member that answers is not blank or has a lower id than this node, or if no majority of
     /// <see cref="RaftNodeOptions.InitialConfiguration"/> answers.

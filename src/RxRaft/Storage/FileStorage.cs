@@ -20,8 +20,8 @@ namespace RxRaft.Storage;
 /// describes the file format.
 /// </para>
 /// <para>
-/// Windows has no fsync for directories. There a power loss can remove the name of a new file, and with it acknowledged
-/// writes. A killed process loses no acknowledged write, also on Windows.
+/// On Windows, use a local NTFS volume. Where a directory cannot be flushed, as on a network share, a power loss can remove the name of a
+/// new file, and with it acknowledged writes.
 /// </para>
 /// <para>
 /// Observers of <see cref="Persist"/> and <see cref="WriteSnapshotChunk"/> are called on a thread of this storage, those

@@ -39,7 +39,7 @@ spec:
       template: {{- $pod | nindent 8 }}
 ---
 # Shows now that backups work. It also binds their claim, for which `helm --wait` would otherwise wait until the night.
-# It deletes no backup: after a loss of all volumes, it saves an empty cluster.
+# It deletes no backup, so that upgrades do not shorten the series.
 {{- $args := list "backup" "/backups" "--keep" "1000000" }}
 {{- $first := include "rxraft.toolPod" (dict "root" . "args" $args "claims" (dict "backups" (include "rxraft.backupClaim" .))) }}
 apiVersion: batch/v1

@@ -4,14 +4,15 @@ namespace RxRaft.Protocol;
 /// <remarks>
 /// §4.4. When all listed members are blank, the one with the lowest id draws the cluster's identity and stores the first configuration.
 /// The others do not vote before they have stored it, too. If a member does not answer, only an operator can decide: blank nodes cannot
-/// tell whether it has never run, or has all the data and is down.
+/// tell whether it has never run, or has all the data and is down. Nor can they tell a first start from the loss of all disks. So where
+/// data matters, an operator must have asked for the cluster: with a request, or with a mark that is lost together with the data.
 /// </remarks>
 internal static class Bootstrap
 {
     /// <summary>How long an operator's request waits for further nodes, at least. Enough for a transport to reconnect.</summary>
     private static readonly TimeSpan MinWait = TimeSpan.FromSeconds(2);
 
-    /// <summary>Starts a bootstrap without the members that do not answer, at the request of an operator.</summary>
+    /// <summary>Starts a bootstrap at the request of an operator. It leaves out the members that do not answer.</summary>
     public static Transition OnBootstrap(NodeState state, RequestId request)
     {
         if (!state.IsBlank) return state.Reject(request, RejectionCause.CannotBootstrap, $"{state.Self} already belongs to a cluster");
@@ -52,8 +53,7 @@ internal static class Bootstrap
     {
         var discovery = state.Identity.Discovery;
         var listed = discovery.ListedMembers;
-        if (state.IsBlank && !listed.IsEmpty && GetMissing(state, discovery).IsEmpty && FindObstacle(state, discovery).IsNone)
-            return Create(state, listed);
+        if (CanCreate(state, discovery) && IsAllowed(state)) return Create(state, listed);
         if (discovery.Bootstrap.Case is not (RequestId, MonotonicTime deadline)) return state.ToTransition();
 
         if (FindObstacle(state, discovery).Case is string obstacle)
@@ -74,7 +74,22 @@ internal static class Bootstrap
         FindConflict(state, discovery).IfNone(() => GetMissing(state, discovery) is { IsEmpty: false } missing
             ? $"no answer from {TextFormat.Nodes(missing)}. A new cluster is created only when all listed members answer and are blank: "
                 + "start them, or run 'rxraft bootstrap' (BootstrapAsync) to begin without them and their data"
-            : $"{GetLowestId(state, discovery)} creates the cluster when it reaches all listed members");
+            : DescribeCreator(state, GetLowestId(state, discovery)));
+
+    /// <summary>Whether this node would create the cluster now, if an operator had asked for it.</summary>
+    public static bool LacksOnlyPermission(NodeState state) => CanCreate(state, state.Identity.Discovery) && !IsAllowed(state);
+
+    private static bool CanCreate(NodeState state, DiscoveryState discovery) =>
+        state.IsBlank && !discovery.ListedMembers.IsEmpty
+        && GetMissing(state, discovery).IsEmpty && FindObstacle(state, discovery).IsNone;
+
+    private static bool IsAllowed(NodeState state) =>
+        !state.Identity.RequiresCreation || state.Identity.Stored.MayCreateCluster || state.Identity.Discovery.Bootstrap.IsSome;
+
+    private static string DescribeCreator(NodeState state, NodeId creator) => !state.Identity.RequiresCreation
+        ? $"{creator} creates the cluster when it reaches all listed members"
+        : "no listed member has any data. If it was lost, restore a backup. "
+            + $"To create a new, empty cluster, run the command in the log of {creator}, or 'rxraft bootstrap' (BootstrapAsync) there";
 
     private static bool WasReplaced(NodeState state, NodeInfo peer) =>
         state.Identity.Stored.ReplacedDisks.Exists(disk => disk == peer.Disk);

@@ -39,6 +39,11 @@ internal static partial class LogMessages
         + "and after a restart of all nodes the data is gone. Use this only for tests")]
     public static partial void InMemoryStorageUsed(this ILogger logger, NodeId node);
 
+    [LoggerMessage(230, LogLevel.Warning,
+        "No node has any data, so nothing is served. If the data was lost, restore a backup. To create a new, empty cluster, stop {Node}, "
+        + "run this command once with its user, directory and environment, and start it again: {Command}")]
+    public static partial void ClusterNotCreated(this ILogger logger, NodeId node, string command);
+
     [LoggerMessage(19, LogLevel.Warning, "{Problem}")]
     public static partial void CheckUnavailable(this ILogger logger, string problem);
 

@@ -7,7 +7,7 @@ namespace RxRaft.Testing;
 /// An action passes up to four layers. Through <see cref="IScheduler"/>, each would cost a closure and a generic virtual call, and be
 /// compiled again for every type of state. So layers give each other an <see cref="IWork"/>.
 /// </remarks>
-internal abstract class SchedulerLayer(IScheduler inner) : IScheduler, ISchedulerPeriodic, IStopwatchProvider, IServiceProvider
+internal abstract class SchedulerLayer(IScheduler inner) : IVirtualScheduler, ISchedulerPeriodic, IStopwatchProvider, IServiceProvider
 {
     private readonly SchedulerLayer? innerLayer = inner as SchedulerLayer;
 

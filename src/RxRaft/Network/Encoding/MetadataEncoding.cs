@@ -90,6 +90,7 @@ internal static class MetadataEncoding
             Info               = ToProto(metadata.Info),
             PromisedTimeout    = metadata.PromisedTimeout.Ticks,
             FirstConfiguration = ConfigurationEncoding.ToProto(metadata.FirstConfiguration),
+            MayCreateCluster   = metadata.MayCreateCluster,
         };
         foreach (var (node, info) in metadata.Peers) proto.Peers.Add(node.Value, ToProto(info));
         if (metadata.AbandonedDisk.Case is DiskId abandoned) proto.AbandonedDisk = abandoned.Value;
@@ -102,9 +103,10 @@ internal static class MetadataEncoding
         FromProto(proto.Info), NodeMap.From(proto.Peers.Select(peer => (new NodeId(peer.Key), FromProto(peer.Value)))),
         new(proto.PromisedTimeout), ConfigurationEncoding.FromProto(proto.FirstConfiguration))
     {
-        AbandonedDisk = proto.HasAbandonedDisk ? new DiskId(proto.AbandonedDisk) : None,
-        ReplacedDisks = toSeq(proto.ReplacedDisks.Select(disk => new DiskId(disk))).Strict(),
-        ReplayDigest  = proto.ReplayDigest is { } digest ? FromProto(digest) : null,
+        AbandonedDisk    = proto.HasAbandonedDisk ? new DiskId(proto.AbandonedDisk) : None,
+        ReplacedDisks    = toSeq(proto.ReplacedDisks.Select(disk => new DiskId(disk))).Strict(),
+        ReplayDigest     = proto.ReplayDigest is { } digest ? FromProto(digest) : null,
+        MayCreateCluster = proto.MayCreateCluster,
     };
 
     public static Proto.StateMachineList ToProto(IReadOnlyList<StateMachineSupport> machines) =>

@@ -49,6 +49,14 @@ public abstract record CommonNodeOptions
     /// </remarks>
     public string? AcceptContract { get; set; }
 
+    /// <summary>
+    /// Whether blank nodes with a state machine create an empty cluster by themselves, also after they have all lost their data. Otherwise
+    /// an operator creates the cluster, once. By default null, which means only in the environment Development, with in-memory storage, in
+    /// virtual time, or if the environment variable <c>RXRAFT_DISPOSABLE_DATA</c> is <c>true</c>.
+    /// </summary>
+    /// <remarks>Use it for tests and demos. Nodes without a state machine have no data to lose, and always start by themselves.</remarks>
+    public bool? IsDataDisposable { get; set; }
+
     /// <summary>Returns a deep copy. The .NET binder changes an existing object, even if its properties are init-only.</summary>
     private static ProtocolOptions CopyForBinding(ProtocolOptions protocol) => protocol is { Limits: not null, Snapshots: not null }
         ? protocol with { Limits = protocol.Limits with { }, Snapshots = protocol.Snapshots with { } }

@@ -45,6 +45,6 @@ internal static class NodeBoot
         var settings = options.Protocol with { MinTerm = minTerm };
         return Raft.Boot(
             options.Id, members, settings, recovered, startId, options.Transport.Address.Case as string,
-            options.Simulation.MaxLibraryLevel, [.. machines], contracts);
+            options.Simulation.MaxLibraryLevel, [.. machines], contracts, options.RequiresCreation);
     }
 }

@@ -17,8 +17,8 @@ public sealed record RaftNodeOptions : CommonNodeOptions
 
     /// <summary>
     /// The members of the cluster, including this node; required by <see cref="RaftNode.Start"/>. If all of them answer,
-    /// have blank storage and list the same members, they bootstrap a new cluster. If some already belong to a cluster, its leader adds
-    /// this node, unless it was removed before. The list never removes a member.
+    /// have blank storage and list the same members, they can become a new cluster: see <see cref="RaftNode.BootstrapAsync"/>. If some
+    /// already belong to a cluster, its leader adds this node, unless it was removed before. The list never removes a member.
     /// </summary>
     public ClusterConfiguration? InitialConfiguration { get; init; }
 
@@ -26,6 +26,10 @@ public sealed record RaftNodeOptions : CommonNodeOptions
     /// Runs the node's steps. By default the threads that deliver the inputs run them, one at a time. A virtual-time scheduler also
     /// runs the timers, the state machine and the leader's work. In a browser, its only thread runs all of this.
     /// </summary>
+    /// <remarks>
+    /// A scheduler is virtual if it derives from <see cref="VirtualTimeSchedulerBase{TAbsolute, TRelative}"/>, or offers such a scheduler
+    /// as its service <see cref="IStopwatchProvider"/>, as Rx's <c>Catch</c> around one does.
+    /// </remarks>
     public IScheduler? Scheduler { get; init; }
 
     /// <summary>Records every step for a replay; by default none. The caller disposes it, after the node.</summary>
@@ -35,6 +39,13 @@ public sealed record RaftNodeOptions : CommonNodeOptions
 
     /// <summary><see cref="CommonNodeOptions.CheckDeterminism"/> with its default.</summary>
     internal bool IsDeterminismChecked => CheckDeterminism ?? IsDevelopment;
+
+    /// <summary>Whether an empty cluster could be mistaken for lost data, so that only an operator may create one.</summary>
+    internal bool RequiresCreation => StateMachines.Count > 0 && !(IsDataDisposable ?? IsDataDisposableByDefault);
+
+    private bool IsDataDisposableByDefault =>
+        IsDevelopment || Storage is InMemoryStorage || Time == TimeEnvironment.Virtual
+        || "true".Equals(Environment.GetEnvironmentVariable("RXRAFT_DISPOSABLE_DATA"), StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether the environment of the host is Development. Without a host, environment variables name it.</summary>
     internal bool IsDevelopment { get; init; } = "Development".Equals(

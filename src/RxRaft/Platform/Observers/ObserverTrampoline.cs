@@ -58,7 +58,7 @@ internal sealed class ObserverTrampoline : ObserverScheduler
         lock (gate) return depth == 0 && actions.TryDequeue(out var action) ? action : null;
     }
 
-    private sealed class NodeScheduler(ObserverTrampoline observers, IScheduler inner) : IScheduler
+    private sealed class NodeScheduler(ObserverTrampoline observers, IScheduler inner) : IVirtualScheduler
     {
         public DateTimeOffset Now => inner.Now;
 

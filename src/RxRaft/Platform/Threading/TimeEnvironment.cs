@@ -25,8 +25,12 @@ internal abstract class TimeEnvironment
     public abstract bool RequiresOutboxHandlers { get; }
 
     /// <param name="scheduler">Null for the default, which is real time.</param>
-    /// <remarks>All real schedulers of Rx derive from <see cref="LocalScheduler"/>; virtual ones, and their wrappers, do not.</remarks>
-    public static TimeEnvironment Of(IScheduler? scheduler) => scheduler is null or LocalScheduler ? Real : Virtual;
+    /// <remarks>
+    /// Virtual time gives up random ids and growing fencing tokens, so a scheduler is real unless it is known to be virtual. A wrapper,
+    /// such as that of Rx's <c>Catch</c>, shows the scheduler inside as the provider of its stopwatch.
+    /// </remarks>
+    public static TimeEnvironment Of(IScheduler? scheduler) =>
+        IsVirtual(scheduler) || IsVirtual(scheduler?.AsStopwatchProvider()) ? Virtual : Real;
 
     /// <summary>Starts a monotonic clock. In real time it counts the time in which the machine is suspended.</summary>
     public abstract IStopwatch StartClock(IScheduler scheduler);
@@ -36,6 +40,14 @@ internal abstract class TimeEnvironment
 
     /// <summary>Cancels the tokens of lost leases, whose callbacks are code of the application.</summary>
     public abstract void CancelLostTokens(CancellationTokenSource[] sources);
+
+    private static bool IsVirtual(object? scheduler)
+    {
+        for (var type = scheduler?.GetType(); type is not null; type = type.BaseType)
+            if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(VirtualTimeSchedulerBase<,>)) return true;
+
+        return scheduler is IVirtualScheduler;
+    }
 
     private sealed class RealTime : TimeEnvironment
     {

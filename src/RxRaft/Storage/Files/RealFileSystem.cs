@@ -103,8 +103,9 @@ internal sealed class RealFileSystem : IFileSystem
 
     public void DeleteWithoutWaiting(string name) => File.Delete(GetPath(name));
 
-    public void SyncDirectory() => SyncNamesIn(Directory);
+    public void SyncDirectory() => DirectorySync.Flush(Directory);
 
+    /// <remarks>Windows flushes a directory only on some file systems.</remarks>
     public bool CanSyncDirectory => IsUnix;
 
     /// <remarks>
@@ -148,12 +149,7 @@ internal sealed class RealFileSystem : IFileSystem
         var parent = Path.GetDirectoryName(path);
         if (parent is not null && !System.IO.Directory.Exists(parent)) CreateDirectory(parent, System.IO.Directory.CreateDirectory);
         create(path);
-        if (parent is not null) SyncNamesIn(parent);
-    }
-
-    private static void SyncNamesIn(string directory)
-    {
-        if (IsUnix) Libc.SyncDirectory(directory);          // Windows has no such call, see formats.md
+        if (parent is not null) DirectorySync.Flush(parent);
     }
 
     private RealFile OpenHandle(string name, FileMode mode, FileAccess access)
