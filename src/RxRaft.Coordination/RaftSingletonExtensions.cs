@@ -18,8 +18,8 @@ public static class RaftSingletonExtensions
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="onLeaseLost">Whether the service restarts, or its process exits. Services with the same name must agree.</param>
     /// <param name="name">
-    /// Services with the same name run together, in one replica. 1 to 64 ASCII letters, digits, dots, hyphens and underscores. By default
-    /// <see cref="IHostEnvironment.ApplicationName"/>.
+    /// Services with the same name run together, in one replica. 1 to 64 ASCII letters, digits, dots, hyphens and underscores. Never change
+    /// it: replicas with different names both run the service.
     /// </param>
     /// <param name="configure">Sets a health check or a progress timeout. Called at once.</param>
     /// <exception cref="ArgumentException">
@@ -31,7 +31,7 @@ public static class RaftSingletonExtensions
     /// <see cref="OnLeaseLost.Exit"/>. This method calls <c>AddWorkers</c>, which every node must call too.
     /// </remarks>
     public static RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftBuilder builder, OnLeaseLost onLeaseLost, string? name = null, Action<WorkOptions>? configure = null)
+        this RaftBuilder builder, OnLeaseLost onLeaseLost, string name, Action<WorkOptions>? configure = null)
         where T : class, IHostedService
     {
         var services = Prepare(builder, onLeaseLost, name);
@@ -49,7 +49,7 @@ public static class RaftSingletonExtensions
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="onLeaseLost">Usually <see cref="OnLeaseLost.Exit"/>, because few libraries can start twice in one process.</param>
     /// <param name="register">Called at once, with the application's services. Other services that it adds are left unchanged.</param>
-    /// <param name="name">Services with the same name run together, in one replica. By default the name of the application.</param>
+    /// <param name="name">Services with the same name run together, in one replica. Never change it.</param>
     /// <param name="configure">Sets a health check or a progress timeout for each of the services. Called at once.</param>
     /// <exception cref="ArgumentException">
     /// <paramref name="onLeaseLost"/> or the name is invalid. Or the function adds no hosted service, or adds a hosted service of RxRaft.
@@ -57,7 +57,7 @@ public static class RaftSingletonExtensions
     /// </exception>
     /// <remarks>The rules of <c>AddSingletonService</c> apply. Each service keeps its place in the order of the hosted services.</remarks>
     public static RaftBuilder AddSingletonServices(
-        this RaftBuilder builder, OnLeaseLost onLeaseLost, Action<IServiceCollection> register, string? name = null,
+        this RaftBuilder builder, OnLeaseLost onLeaseLost, Action<IServiceCollection> register, string name,
         Action<WorkOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(register);
@@ -75,9 +75,9 @@ public static class RaftSingletonExtensions
         return builder;
     }
 
-    private static IServiceCollection Prepare(RaftBuilder builder, OnLeaseLost onLeaseLost, string? name)
+    private static IServiceCollection Prepare(RaftBuilder builder, OnLeaseLost onLeaseLost, string name)
     {
-        if (name is not null) WorkerRegistration.RequireName(name);
+        WorkerRegistration.RequireName(name);
         if (!Enum.IsDefined(onLeaseLost))
             throw new ArgumentException($"{onLeaseLost} is not valid: pass OnLeaseLost.Restart or OnLeaseLost.Exit", nameof(onLeaseLost));
 
@@ -91,7 +91,7 @@ public static class RaftSingletonExtensions
     }
 
     /// <remarks>The function sees what was taken over earlier, so that <c>AddHostedService</c> still adds a service only once.</remarks>
-    private static ServiceDescriptor[] FindAddedServices(IServiceCollection services, Action<IServiceCollection> register, string? name)
+    private static ServiceDescriptor[] FindAddedServices(IServiceCollection services, Action<IServiceCollection> register, string name)
     {
         var takenOver = WorkerRegistration.Find(services)!.Singletons.Where(one => one.Name == name).Select(one => one.Hosted).ToList();
         var earlier = services.Add(takenOver).ToArray();
@@ -112,7 +112,7 @@ public static class RaftSingletonExtensions
         && (assembly == typeof(RaftBuilder).Assembly || assembly == typeof(RaftWorkers).Assembly);
 
     private static SingletonRegistration Register(
-        IServiceCollection services, ServiceDescriptor hosted, string? name, OnLeaseLost onLeaseLost, WorkOptions options)
+        IServiceCollection services, ServiceDescriptor hosted, string name, OnLeaseLost onLeaseLost, WorkOptions options)
     {
         if (hosted.ImplementationType is not { } type) return new(hosted, name, onLeaseLost, options, RegisterInstance(services, hosted));
 

@@ -21,7 +21,7 @@ public sealed class ExistingServiceExamples
         // begin-snippet: existing-services-example
         builder.Services.AddHealthChecks().AddCheck<DatabaseCheck>("database");
         builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"))
-            .AddSingletonService<OrderPoller>(OnLeaseLost.Restart, configure: work => work.HealthCheck = "database")
+            .AddSingletonService<OrderPoller>(OnLeaseLost.Restart, "orders", work => work.HealthCheck = "database")
             .AddLocks();        // only for the migrations below
         // end-snippet
         using var app = builder.Build();

@@ -187,7 +187,7 @@ public sealed class ShortageTests : VirtualCluster
     private SimulatedClient AddReplica(string name)
     {
         var client = Cluster.AddClient(name, services => services.AddScoped(_ => new Service(() => starts.Add(name)))
-            .AddRaftClient(_ => { }).AddStateMachine(shop).AddSingletonService<Service>(OnLeaseLost.Exit));
+            .AddRaftClient(_ => { }).AddStateMachine(shop).AddSingletonService<Service>(OnLeaseLost.Exit, "shop"));
         Advance(2);
         return client;
     }

@@ -23,7 +23,7 @@ void AddRebus()
     // begin-snippet: existing-services-rebus
     builder.Services.AddRebusHandler<OrderHandler>();
     builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"))
-        .AddSingletonServices(OnLeaseLost.Exit, services => services.AddRebus(rebus => rebus
+        .AddSingletonServices(OnLeaseLost.Exit, name: "orders", register: services => services.AddRebus(rebus => rebus
             .Transport(transport => transport.UsePostgreSql(database, "messages", "orders"))));
     // end-snippet
 }
@@ -32,7 +32,7 @@ void AddWolverine()
 {
     // begin-snippet: existing-services-wolverine
     builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"))
-        .AddSingletonServices(OnLeaseLost.Exit, services => services.AddWolverine(wolverine =>
+        .AddSingletonServices(OnLeaseLost.Exit, name: "orders", register: services => services.AddWolverine(wolverine =>
         {
             wolverine.UsePostgresqlPersistenceAndTransport(database).AutoProvision();
             wolverine.ListenToPostgresqlQueue("orders");

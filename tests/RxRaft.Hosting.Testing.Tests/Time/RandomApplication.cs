@@ -101,7 +101,7 @@ internal sealed class RandomApplication : IDisposable
         var raft = services.AddSingleton(this).AddRaftClient(_ => { });
         if (hasJob) raft.AddJob<Report>("report", "*/30 * * * *", configure: job => job.MinBackoff = 4 * Minute);
         if (hasSingleton)
-            raft.AddSingletonService<Singleton>(OnLeaseLost.Restart, configure: work => work.ProgressTimeout = progressTimeout);
+            raft.AddSingletonService<Singleton>(OnLeaseLost.Restart, "shop", work => work.ProgressTimeout = progressTimeout);
     }
 
     private void RecordAlarms(SimulationEvent.Stepped step)

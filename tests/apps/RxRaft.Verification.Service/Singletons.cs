@@ -30,12 +30,12 @@ internal static class Singletons
     {
         cluster.Services.AddSingleton<Recorder>().AddSingleton<Connection>().AddSingleton(Channel.CreateUnbounded<int>());
         var choice = configuration.GetValue(nameof(OnLeaseLost), OnLeaseLost.Exit);
-        cluster.AddSingletonService<Subscriber>(choice)
-            .AddSingletonService<Closer>(choice)
-            .AddSingletonService<Consumer>(choice)
-            .AddSingletonService<Producer>(choice)
-            .AddSingletonService<Mailer>(choice)
-            .AddSingletonService<Drainer>(choice);       // it stops first, so the others must work until it has drained
+        cluster.AddSingletonService<Subscriber>(choice, "shop")
+            .AddSingletonService<Closer>(choice, "shop")
+            .AddSingletonService<Consumer>(choice, "shop")
+            .AddSingletonService<Producer>(choice, "shop")
+            .AddSingletonService<Mailer>(choice, "shop")
+            .AddSingletonService<Drainer>(choice, "shop");       // it stops first, so the others must work until it has drained
     }
 
     /// <summary>Blocks all that an ordinary exit needs. The request may get no answer.</summary>

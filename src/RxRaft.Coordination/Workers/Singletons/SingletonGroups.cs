@@ -27,10 +27,7 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
     {
         Validate(added);
 
-        var name = added.Name ?? services.GetRequiredService<IHostEnvironment>().ApplicationName;
-        if (WorkerStateMachine.FindProblem(SingletonGroup.Prefix + name, partitions: 1, value: "").Case is string problem)
-            throw new InvalidOperationException($"Pass a name to AddSingletonService: the application's name is not valid. {problem}");
-
+        var name = added.Name;
         if (!groups.TryGetValue(name, out var group))
             group = groups[name] = added.OnLeaseLost == OnLeaseLost.Restart
                 ? new RestartableGroup(services, name)

@@ -6,10 +6,10 @@ namespace RxRaft.Coordination;
 
 /// <summary>One singleton service, as it was added.</summary>
 /// <param name="Hosted">How it would be registered as a plain hosted service.</param>
-/// <param name="Name">Null for that of the application.</param>
+/// <param name="Name">Services with the same name run in one replica.</param>
 /// <param name="Resolve">Gets the scope of the instance.</param>
 internal sealed record SingletonRegistration(
-    ServiceDescriptor Hosted, string? Name, OnLeaseLost OnLeaseLost, WorkOptions Options, Func<IServiceProvider, IHostedService> Resolve)
+    ServiceDescriptor Hosted, string Name, OnLeaseLost OnLeaseLost, WorkOptions Options, Func<IServiceProvider, IHostedService> Resolve)
 {
     /// <summary>Null if a factory or an instance was registered, which need not declare it.</summary>
     public Type? Type => Hosted.ImplementationType;

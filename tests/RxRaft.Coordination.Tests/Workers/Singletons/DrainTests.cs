@@ -33,7 +33,7 @@ public sealed class DrainTests
         Assert.Equal(["start", expected, "start"], events);
 
         void Register(IServiceCollection services) =>
-            services.AddSingleton(events).AddRaftClient(_ => { }).AddSingletonService<Consumer>(OnLeaseLost.Restart);
+            services.AddSingleton(events).AddRaftClient(_ => { }).AddSingletonService<Consumer>(OnLeaseLost.Restart, "shop");
     }
 
     [Theory, InlineData(false, "drained"), InlineData(true, "cancelled")]
@@ -69,7 +69,7 @@ public sealed class DrainTests
 
         void Register(IServiceCollection services) =>
             services.AddSingleton(events).AddRaftClient(_ => { }).AddStateMachine(new Counter())
-                .AddSingletonService<Consumer>(OnLeaseLost.Exit);
+                .AddSingletonService<Consumer>(OnLeaseLost.Exit, "shop");
     }
 
     private SimulatedCluster StartVoters(Action<NodeId, RaftBuilder> register)

@@ -37,7 +37,8 @@ public sealed class RealHostTests
         using var voter = Build("Development", services => services.AddRaft(_ => { }).AddWorkers());
         await voter.StartAsync();
         using var host = Build("Testing", services =>
-            services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit).Services.ConnectRaftClientsTo(voter.Services));
+            services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit, "shop")
+                .Services.ConnectRaftClientsTo(voter.Services));
         var stoppingToken = await StartAsync(host);
 
         LoseLease(host);
@@ -50,32 +51,34 @@ public sealed class RealHostTests
     public void Host_without_its_hosted_services_needs_no_cluster()
     {
         using var host = Build("Testing", services =>
-            services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit).Services.RemoveAll<IHostedService>());
+            services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit, "shop").Services.RemoveAll<IHostedService>());
 
         Assert.Null(Record.Exception(host.Start));
     }
 
     [Fact]
     public void Voter_refuses_the_exit() => AssertRefused("Move the service to a program with AddRaftClient", services =>
-        services.AddRaft(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit));
+        services.AddRaft(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit, "shop"));
 
     [Fact]
     public void Choice_has_no_default() =>
-        Assert.Throws<ArgumentException>(() => new ServiceCollection().AddRaftClient(_ => { }).AddSingletonService<Service>(default));
+        Assert.Throws<ArgumentException>(() => new ServiceCollection().AddRaftClient(_ => { })
+            .AddSingletonService<Service>(default, "shop"));
 
     [Fact]
     public void Services_with_one_name_must_make_the_same_choice() => AssertRefused("give one a name of its own", services =>
-        services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit).AddSingletonService<Hasty>(OnLeaseLost.Restart));
+        services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit, "shop")
+            .AddSingletonService<Hasty>(OnLeaseLost.Restart, "shop"));
 
     [Fact]
     public void Singleton_service_must_not_be_hosted_too() => AssertRefused("within AddSingletonServices", services =>
-        services.AddHostedService<Service>().AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit));
+        services.AddHostedService<Service>().AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit, "shop"));
 
     [Fact]
     public void Library_with_a_factory_must_not_be_added_outside_the_function_too() => AssertRefused("and nowhere else", services =>
     {
         AddLibrary(services);
-        services.AddRaftClient(_ => { }).AddSingletonServices(OnLeaseLost.Exit, AddLibrary);
+        services.AddRaftClient(_ => { }).AddSingletonServices(OnLeaseLost.Exit, AddLibrary, "shop");
 
         void AddLibrary(IServiceCollection all) => all.AddSingleton<IHostedService>(_ => new Service(started));
     });
@@ -83,11 +86,11 @@ public sealed class RealHostTests
     [Fact]
     public void Library_must_not_be_taken_over_twice()
     {
-        var raft = new ServiceCollection().AddRaftClient(_ => { }).AddSingletonServices(OnLeaseLost.Exit, AddLibrary);
+        var raft = new ServiceCollection().AddRaftClient(_ => { }).AddSingletonServices(OnLeaseLost.Exit, AddLibrary, "shop");
 
         Assert.Contains("earlier registration", Assert.Throws<ArgumentException>(AddAgain).Message);
 
-        void AddAgain() => raft.AddSingletonServices(OnLeaseLost.Exit, AddLibrary);
+        void AddAgain() => raft.AddSingletonServices(OnLeaseLost.Exit, AddLibrary, "shop");
         void AddLibrary(IServiceCollection all) => all.AddHostedService(_ => new Service(started));
     }
 
@@ -102,15 +105,19 @@ public sealed class RealHostTests
         var refusal = Assert.Throws<ArgumentException>(() => raft.AddSingletonServices(OnLeaseLost.Restart, services =>
         {
             if (added == "factory") services.AddHostedService(_ => new Service(started));
-            if (added == "RxRaft") raft.AddSingletonService<Service>(OnLeaseLost.Restart);
-        }));
+            if (added == "RxRaft") raft.AddSingletonService<Service>(OnLeaseLost.Restart, "shop");
+        }, "shop"));
 
         Assert.Contains(problem, refusal.Message);
     }
 
     [Fact]
+    public void Service_needs_a_name() => Assert.Throws<ArgumentException>(() =>
+        new ServiceCollection().AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Restart, name: null!));
+
+    [Fact]
     public void Constructor_gets_no_fencing_token() => AssertRefused("read it in StartAsync or ExecuteAsync", services =>
-        services.AddRaftClient(_ => { }).AddSingletonService<Hasty>(OnLeaseLost.Exit));
+        services.AddRaftClient(_ => { }).AddSingletonService<Hasty>(OnLeaseLost.Exit, "shop"));
 
     [Fact]
     public void Leader_service_must_not_be_hosted_too() => AssertRefused("remove AddHostedService<Service>", services =>

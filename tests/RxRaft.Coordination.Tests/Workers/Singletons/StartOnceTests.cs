@@ -45,10 +45,10 @@ public sealed class StartOnceTests : IDisposable
     {
         var active = Add("a", raft =>
         {
-            raft.AddSingletonService<First>(OnLeaseLost.Exit).Services.AddHostedService<Plain>();
-            raft.AddSingletonService<Second>(OnLeaseLost.Exit);
+            raft.AddSingletonService<First>(OnLeaseLost.Exit, "shop").Services.AddHostedService<Plain>();
+            raft.AddSingletonService<Second>(OnLeaseLost.Exit, "shop");
         });
-        Add("b", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).AddSingletonService<Second>(OnLeaseLost.Exit));
+        Add("b", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit, "shop").AddSingletonService<Second>(OnLeaseLost.Exit, "shop"));
         events.Clear();
 
         Cluster.Stop(active);
@@ -62,7 +62,7 @@ public sealed class StartOnceTests : IDisposable
     [Theory, InlineData("cut"), InlineData("revoke"), InlineData("stop, cut"), InlineData("stop, revoke")]
     public void Process_without_its_lease_exits_before_the_successor_starts(string faults)
     {
-        var active = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).Services
+        var active = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit, "shop").Services
             .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), stopSeconds: 25)));
         Add("b");
         if (faults.StartsWith("stop", StringComparison.Ordinal)) Cluster.Stop(active);
@@ -92,7 +92,7 @@ public sealed class StartOnceTests : IDisposable
     [Trait(Category.Name, Category.Slow)]
     public void Successor_waits_for_a_slow_disposal_but_not_for_one_that_hangs(int seconds, bool exits)
     {
-        var active = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).Services
+        var active = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit, "shop").Services
             .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), disposalSeconds: seconds)));
         Add("b");
 
@@ -106,8 +106,8 @@ public sealed class StartOnceTests : IDisposable
     [Fact]
     public void Slow_start_is_logged_and_does_not_use_up_the_progress_timeout_of_the_next_service()
     {
-        var only = Add("a", raft => raft.AddSingletonService<Slow>(OnLeaseLost.Exit)
-            .AddSingletonService<First>(OnLeaseLost.Exit, configure: work => work.ProgressTimeout = TimeSpan.FromSeconds(3)).Services
+        var only = Add("a", raft => raft.AddSingletonService<Slow>(OnLeaseLost.Exit, "shop")
+            .AddSingletonService<First>(OnLeaseLost.Exit, "shop", work => work.ProgressTimeout = TimeSpan.FromSeconds(3)).Services
             .AddScoped(own => new Slow(own.GetRequiredService<TimeProvider>(), startSeconds: 35)));
 
         fleet.Advance(45);
@@ -148,7 +148,8 @@ public sealed class StartOnceTests : IDisposable
     [Trait(Category.Name, Category.Slow)]
     public void Exits_after_network_partitions_get_no_crash_loop_backoff_but_raise_the_alarm()
     {
-        var only = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).AddSingletonService<Second>(OnLeaseLost.Exit));
+        var only = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit, "shop")
+            .AddSingletonService<Second>(OnLeaseLost.Exit, "shop"));
         for (var exit = 1; exit <= 9; exit++)
         {
             Cluster.Isolate(only);
@@ -166,7 +167,7 @@ public sealed class StartOnceTests : IDisposable
     [Fact]
     public void Successor_waits_for_what_the_container_disposes_of_last()
     {
-        var active = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).Services
+        var active = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit, "shop").Services
             .AddSingleton(own => new Slow(own.GetRequiredService<TimeProvider>(), disposalSeconds: 20))
             .Insert(0, ServiceDescriptor.Singleton<IHostedService>(own => own.GetRequiredService<Slow>())));
         Add("b");
@@ -211,7 +212,7 @@ public sealed class StartOnceTests : IDisposable
     {
         brokenStep = "round";
 
-        var only = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).Services
+        var only = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit, "shop").Services
             .Configure<HostOptions>(host => host.BackgroundServiceExceptionBehavior = BackgroundServiceExceptionBehavior.Ignore));
         fleet.Advance(20);
 
@@ -238,8 +239,8 @@ public sealed class StartOnceTests : IDisposable
     public void Progress_timeout_stops_the_host_although_another_service_makes_progress()
     {
         var only = Add("a", raft => raft
-            .AddSingletonService<First>(OnLeaseLost.Exit, configure: work => work.ProgressTimeout = TimeSpan.FromSeconds(3))
-            .AddSingletonService<Second>(OnLeaseLost.Exit, configure: work => work.ProgressTimeout = TimeSpan.FromSeconds(20)));
+            .AddSingletonService<First>(OnLeaseLost.Exit, "shop", work => work.ProgressTimeout = TimeSpan.FromSeconds(3))
+            .AddSingletonService<Second>(OnLeaseLost.Exit, "shop", work => work.ProgressTimeout = TimeSpan.FromSeconds(20)));
 
         fleet.Advance(15);
         Assert.True(Cluster.IsRunning(only));
@@ -287,7 +288,8 @@ public sealed class StartOnceTests : IDisposable
     public void Standby_reports_its_services_that_the_active_replica_lacks_until_they_run()
     {
         var active = Add("a");
-        var standby = Add("b", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).AddSingletonService<Second>(OnLeaseLost.Exit));
+        var standby = Add("b", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit, "shop")
+            .AddSingletonService<Second>(OnLeaseLost.Exit, "shop"));
 
         var warning = Assert.Single(log, line => line.Message.Contains("run nowhere", StringComparison.Ordinal));
         Assert.StartsWith("These singleton services run nowhere: Second.", warning.Message, StringComparison.Ordinal);
@@ -301,7 +303,7 @@ public sealed class StartOnceTests : IDisposable
     [Fact]
     public void Standby_with_fewer_services_reports_nothing()
     {
-        Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).AddSingletonService<Second>(OnLeaseLost.Exit));
+        Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit, "shop").AddSingletonService<Second>(OnLeaseLost.Exit, "shop"));
 
         Assert.Equal(HealthStatus.Healthy, fleet.GetHealth(Add("b")).Status);
     }
@@ -324,13 +326,13 @@ public sealed class StartOnceTests : IDisposable
         Cluster.AddClient("a", services =>
         {
             services.AddSingleton(new Replica(this, "a"));
-            services.AddRaftClient(configuration.GetSection("Raft")).AddSingletonService<First>(OnLeaseLost.Exit);
+            services.AddRaftClient(configuration.GetSection("Raft")).AddSingletonService<First>(OnLeaseLost.Exit, "shop");
             services.AddRaftClient(configuration.GetSection("Raft"))
-                .AddSingletonService<Second>(OnLeaseLost.Exit).AddSingletonService<First>(OnLeaseLost.Exit);
+                .AddSingletonService<Second>(OnLeaseLost.Exit, "shop").AddSingletonService<First>(OnLeaseLost.Exit, "shop");
         });
         var other = new ServiceCollection().AddRaftClient(configuration.GetSection("Raft")).AddWorkers().Services
             .AddRaftClient(configuration.GetSection("Other"));
-        Assert.Throws<InvalidOperationException>(() => other.AddSingletonService<First>(OnLeaseLost.Exit));
+        Assert.Throws<InvalidOperationException>(() => other.AddSingletonService<First>(OnLeaseLost.Exit, "shop"));
         fleet.Advance(2);
 
         Assert.Equal(["a create First", "a create Second", "a start First", "a start Second"], events);
@@ -343,7 +345,7 @@ public sealed class StartOnceTests : IDisposable
             Add(name, raft =>
             {
                 raft.Services.AddHostedService<Plain>();
-                raft.AddSingletonServices(OnLeaseLost.Exit, services => services
+                raft.AddSingletonServices(OnLeaseLost.Exit, name: "shop", register: services => services
                     .AddHostedService<First>()
                     .AddSingleton<IHostedService>(own => ActivatorUtilities.CreateInstance<Second>(own)));
             });
@@ -357,7 +359,7 @@ public sealed class StartOnceTests : IDisposable
     public void Class_that_a_function_registers_twice_runs_twice()
     {
         Add("a", raft => raft.AddSingletonServices(
-            OnLeaseLost.Exit, services => services.AddSingleton<IHostedService, First>().AddSingleton<IHostedService, First>()));
+            OnLeaseLost.Exit, services => services.AddSingleton<IHostedService, First>().AddSingleton<IHostedService, First>(), "shop"));
 
         Assert.Equal(2, events.Count(one => one == "a start First"));
     }
@@ -372,12 +374,12 @@ public sealed class StartOnceTests : IDisposable
     }
 
     private static void AddChecked(RaftBuilder raft) => raft
-        .AddSingletonService<Second>(OnLeaseLost.Exit, configure: work => work.HealthCheck = "self")
-        .AddSingletonService<First>(OnLeaseLost.Exit, configure: work => work.HealthCheck = "database");
+        .AddSingletonService<Second>(OnLeaseLost.Exit, "shop", work => work.HealthCheck = "self")
+        .AddSingletonService<First>(OnLeaseLost.Exit, "shop", work => work.HealthCheck = "database");
 
     private SimulatedClient Add(string name, Action<RaftBuilder>? register = null)
     {
-        register ??= raft => raft.AddSingletonService<First>(OnLeaseLost.Exit);
+        register ??= raft => raft.AddSingletonService<First>(OnLeaseLost.Exit, "shop");
         var client = Cluster.AddClient(name, services =>
         {
             services.AddHealthChecks().AddCheck("self", () => HealthCheckResult.Healthy()).AddAsyncCheck("database", CheckDatabaseAsync);
