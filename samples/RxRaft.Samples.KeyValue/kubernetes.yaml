@@ -4,9 +4,10 @@
 # its certificate and key: keyvalue-0.pem names node 1, as rxraft://kv/1, and goes with keyvalue-0.key; and so on.
 # Renewed certificates in that secret need no restart.
 #
-# To change the members, give 'keyvalue' the key 'operator-password' before the pods start, and connect to a healthy pod:
+# To create the cluster or change its members, give 'keyvalue' the key 'operator-password' before the pods start, and connect:
 #   kubectl port-forward keyvalue-0 6379 &
 #   redis-cli --user operator --askpass
+# After the first start, when all three pods run: RAFT BOOTSTRAP. They are not ready before that.
 # If keyvalue-2 (node 3) has lost its volume: RAFT REMOVE 3; delete its claim and the pod; when it runs again, RAFT ADD 3.
 # RAFT MEMBERS shows the result.
 apiVersion: v1

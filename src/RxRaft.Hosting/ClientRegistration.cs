@@ -131,8 +131,8 @@ internal sealed class ClientRegistration
     {
         private const string LocalVoterHint =
             ". For a section named Raft, the keys are Raft:Cluster and Raft:Addresses:0. "
-            + "A client runs without a cluster only in the environment Development if it has no Cluster and no Tls, "
-            + "or in a test after UseInMemoryRaft";
+            + "A client runs without a cluster only in the environment Development, or in a test after UseInMemoryRaft. "
+            + "In Development, it must then have no Cluster and no Tls";
 
         public ValidateOptionsResult Validate(string? name, RaftClientOptions options)
         {

@@ -45,6 +45,7 @@ public sealed class RaftClusterResourceTests : IDisposable
         Assert.Equal(("bank", 2UL, Addresses[1]), (options.Cluster, options.Id, options.Listen));
         Assert.Equal(Addresses, Enumerable.Range(1, 3).Select(id => options.Peers[$"{id}"]));
         Assert.Equal(Path.Combine(builder.AppHostDirectory, "obj", "rxraft", "bank-2"), options.DataDirectory);
+        Assert.True(options.IsDataDisposable);
         Assert.True(3 * options.LeadershipTransferTimeout < TimeSpan.FromSeconds(12));
     }
 

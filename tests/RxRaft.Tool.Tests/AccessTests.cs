@@ -220,7 +220,7 @@ public sealed class AccessTests : IAsyncLifetime
     {
         await StartNodeAsync(Secured);
         string[] names = ["2020-01-01T030000Z.backup", "2020-01-02T030000Z.backup", "2019.backup"];
-        foreach (var name in names) await File.WriteAllTextAsync(GetPath(name), "");
+        foreach (var name in names) (await RunAsAsync("ada", "backup", GetPath(name))).Succeeds("Saved");
 
         (await RunAsAsync("ada", "backup", GetPath(""), "--keep", "2")).Succeeds("Saved");
 

@@ -30,6 +30,7 @@ internal static class RaftCommands
         message.Contains("add it again", StringComparison.Ordinal)
             ? $"{message} (at a healthy node: RAFT REMOVE <id>; restart <id> with an empty directory; RAFT ADD <id>)"
         : message.Contains("operator adds it", StringComparison.Ordinal) ? $"{message} (at a member: RAFT ADD <id>)"
+        : message.Contains("new, empty cluster", StringComparison.Ordinal) ? $"{message} (instead, at that node: RAFT BOOTSTRAP)"
         : message;
 
     private static string GetSubcommand(Request request) => request.ArgumentCount > 0 ? request.GetKeyword(0) : "";

@@ -23,7 +23,8 @@ internal static class CommandLine
         RxRaft key-value store: linearizable, replicated and durable, for Redis clients.
 
         Starts a cluster of three nodes on this host, each in its own process. Prints their process ids, and 'ready' when
-        all have a leader. Ctrl-C stops all. With --id and --cluster: starts one node.
+        all have a leader. Ctrl-C stops all. With --id and --cluster: starts one node. Such nodes become a cluster
+        when you send RAFT BOOTSTRAP, once, to the one with the lowest id.
 
         To change the members, send to any node: RAFT MEMBERS, RAFT ADD <id> [<host>:<port>], RAFT REMOVE <id> or
         RAFT TRANSFER [<id>]. With a password, changes need the user 'operator', whose password is in the environment

@@ -96,11 +96,11 @@ internal static class RecoveryCommands
         return ExitCode.Success;
     }
 
-    /// <remarks>A node that was added later is usually missing there, and blank nodes that all answer each other bootstrap.</remarks>
+    /// <remarks>A node that was added later is usually missing in the lists of the others.</remarks>
     private static string[] DescribeNextSteps(ulong node) =>
     [
         $"Start S{node}, and the other nodes with empty directories: they join by themselves.",
-        $"Each must have S{node}, at its current address, in Peers: otherwise they may create a second, empty cluster.",
+        $"Each must have S{node}, at its current address, in Peers: otherwise they do not find the cluster.",
         $"The cluster serves when a majority of the Peers of S{node} has joined, or after rxraft confirm.",
     ];
 

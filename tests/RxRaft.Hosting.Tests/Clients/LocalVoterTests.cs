@@ -25,7 +25,7 @@ public sealed class LocalVoterTests
         await RunSingleton(host);
 
         var warning = Assert.Single(host.Services.GetFakeLogCollector().GetSnapshot(), log => log.Level >= LogLevel.Warning);
-        Assert.StartsWith("The Raft client has no Addresses, and the environment is Development", warning.Message);
+        Assert.StartsWith("The Raft client has no Cluster and no Addresses, and the environment is Development", warning.Message);
         Assert.EndsWith("It shares no lock, work or state with any other process", warning.Message);
     }
 
@@ -88,9 +88,9 @@ public sealed class LocalVoterTests
     }
 
     [Fact]
-    public async Task Name_and_certificate_for_production_do_not_hinder_a_local_start()
+    public async Task Options_that_describe_no_cluster_do_not_hinder_a_local_start()
     {
-        using var host = Create(Environments.Development, AddSingleton, ("Cluster", "shop"), ("Tls:CertificatePath", "missing.pem"));
+        using var host = Create(Environments.Development, AddSingleton, ("RequestTimeout", "00:00:20"));
 
         await RunSingleton(host);
     }
@@ -122,6 +122,8 @@ public sealed class LocalVoterTests
     [Theory]
     [InlineData("Production", "Cluster", "only in the environment Development, or in a test after UseInMemoryRaft")]
     [InlineData("Staging", "Cluster", "Addresses is empty")]
+    [InlineData("Development", "Cluster", "Addresses is empty")]
+    [InlineData("Development", "Tls:CertificatePath", "Addresses is empty")]
     [InlineData("Development", "Adresses:0", "Adresses is not a known option")]
     public async Task Replicas_never_lead_alone_by_mistake(string environment, string option, string error)
     {

@@ -160,8 +160,14 @@ internal static class Bootstrap
     /// After a restart it waits like every node: its storage may be an old copy from before other voters joined, and their leader needs
     /// time to reach it. In term 0, it has never answered a leader, so no lease relies on it.
     /// </remarks>
-    private static NodeState CampaignSoonIfAlone(NodeState state) =>
-        state.IsQuorumAlone && state.CurrentTerm == Term.Zero ? state with { ElectionDeadline = state.Now } : state;
+    private static NodeState CampaignSoonIfAlone(NodeState state)
+    {
+        if (!state.IsQuorumAlone || state.CurrentTerm != Term.Zero) return state;
+
+        // An operator's request is decided at the end of a tick, which must leave no deadline that is due.
+        var delay = state.Identity.Discovery.Bootstrap.IsSome ? TimeSpan.FromMilliseconds(1) : TimeSpan.Zero;
+        return state with { ElectionDeadline = state.Now + delay };
+    }
 
     private static Transition Answer(NodeState state, RequestOutcome outcome) =>
         state.Identity.Discovery.Bootstrap.Case is (RequestId request, MonotonicTime)

@@ -16,7 +16,7 @@ public sealed record RaftClientOptions
     /// Addresses of nodes, as host:port. Use the addresses that the nodes use among themselves, or relays to them. One running node is
     /// enough, because the client learns the others from it. Names are resolved again for new connections, and all their addresses are
     /// tried. The client stays with the cluster that most addresses lead to at its start, and waits up to 1 s for such a majority. Without
-    /// addresses in the environment Development, <c>AddRaftClient</c> starts a local voter.
+    /// addresses, <c>Cluster</c> and <c>Tls</c> in the environment Development, <c>AddRaftClient</c> starts a local voter.
     /// </summary>
     public IList<string> Addresses { get; set; } = [];
 

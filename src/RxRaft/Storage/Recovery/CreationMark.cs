@@ -12,7 +12,7 @@ internal static class CreationMark
         var stored = storage.Recover();
         if (!stored.Log.Configuration.IsEmpty || stored.Log.LastIndex != LogIndex.Zero) return false;
 
-        var metadata = stored.Metadata ?? NodeMetadata.CreateBlank(new(SegmentHeader.NewSalt()));
+        var metadata = stored.Metadata ?? CreateMetadata();
         var change = new Effect.Persist(
             stored.CurrentTerm, stored.VotedFor, Snapshot: None, LogPosition.Zero, LogIndex.Zero, Entries: [], LogPosition.Zero)
         {
@@ -20,5 +20,16 @@ internal static class CreationMark
         };
         storage.Persist(change).DefaultIfEmpty().Wait();
         return true;
+    }
+
+    /// <remarks>Stored metadata must have a valid level and valid timeouts. The first start replaces both.</remarks>
+    private static NodeMetadata CreateMetadata()
+    {
+        var blank = NodeMetadata.CreateBlank(new(SegmentHeader.NewSalt()));
+        var timeouts = Timeouts.From(ProtocolOptions.Default);
+        return blank with
+        {
+            Info = blank.Info with { LibraryLevel = LibraryLevels.First, ConfiguredTimeouts = timeouts, Timeouts = timeouts },
+        };
     }
 }

@@ -2,7 +2,7 @@ using static RxRaft.Protocol.RaftMessage;
 
 namespace RxRaft.Tests;
 
-/// <summary>§4.4: an operator creates a cluster of S1, S2 and S3 without the members that do not answer.</summary>
+/// <summary>§4.4: an operator creates a cluster, also without the members that do not answer.</summary>
 public sealed class OperatorBootstrapTests
 {
     private static readonly Input Request = new Input.Bootstrap(Samples.Request(1));
@@ -59,6 +59,42 @@ public sealed class OperatorBootstrapTests
         Assert.StartsWith("no answer from S2 S3", step.GetReason<Reason.WaitingToJoin>().Problem);
         Assert.DoesNotContain(step.State.TickAfter(50).Reasons, reason => reason is Reason.WaitingToJoin);
     }
+
+    [Fact]
+    public void Blank_nodes_that_require_a_creation_wait_and_name_both_remedies()
+    {
+        var waiting = Discover(BootFirstOfTwo(), Boot(S2, ClusterOf(2)), afterMs: 300).State.TickAfter(50).State;
+
+        Assert.True(waiting.IsBlank);
+        Assert.True(Bootstrap.LacksOnlyPermission(waiting));
+        Assert.Contains("restore a backup. To create a new, empty cluster", waiting.Identity.Discovery.Problem);
+    }
+
+    [Fact]
+    public void Request_creates_the_cluster_at_once_if_all_members_answer()
+    {
+        var step = Discover(BootFirstOfTwo(), Boot(S2, ClusterOf(2))).State.Process(Request).State.TickAtDeadline();
+
+        Assert.Equal(ClusterOf(2), step.State.Configuration);
+        Assert.True(step.State.Now.SinceStart < TimeSpan.FromSeconds(1));
+    }
+
+    [Fact]
+    public void Marked_node_creates_the_cluster_only_when_all_members_have_answered()
+    {
+        var marked = PersistentState.Empty with { Metadata = NodeMetadata.CreateBlank(new(1)) with { MayCreateCluster = true } };
+        var alone = BootFirstOfTwo(marked).TickAfter(10_000).State;
+
+        Assert.True(alone.IsBlank);
+        Assert.Equal(ClusterOf(2), Discover(alone, Boot(S2, ClusterOf(2))).State.Configuration);
+    }
+
+    [Fact]
+    public void Node_whose_peer_is_missing_lacks_more_than_the_permission() =>
+        Assert.False(Bootstrap.LacksOnlyPermission(BootFirstOfTwo().TickAfter(10_000).State));
+
+    private static NodeState BootFirstOfTwo(PersistentState? storage = null) =>
+        Raft.Boot(S1, ClusterOf(2), Given.Settings, storage ?? PersistentState.Empty, S1.Value, requiresCreation: true).State;
 
     private static NodeState Boot(NodeId node, ClusterConfiguration? listed = null) =>
         Raft.Boot(node, listed ?? ClusterConfiguration.Of(1, 2, 3), Given.Settings, PersistentState.Empty, node.Value).State;

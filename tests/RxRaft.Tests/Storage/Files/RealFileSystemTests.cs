@@ -6,12 +6,18 @@ namespace RxRaft.Tests;
 /// <summary>Guarantees that depend on calls of the operating system.</summary>
 public sealed class RealFileSystemTests
 {
+    [Theory]
+    [InlineData(1, true)]           // ERROR_INVALID_FUNCTION
+    [InlineData(50, true)]          // ERROR_NOT_SUPPORTED
+    [InlineData(112, false)]        // ERROR_DISK_FULL
+    [InlineData(1117, false)]       // ERROR_IO_DEVICE
+    public void Windows_continues_without_a_directory_sync_only_if_there_is_none(int error, bool isIgnored) =>
+        Assert.Equal(isIgnored, DirectorySync.IsUnsupportedOnWindows(new IOException("", unchecked((int)0x80070000) | error)));
+
     /// <summary>A test cannot cut the power, but it can delete the directory, so that the call for the fsync fails.</summary>
     [Fact]
     public void Directory_sync_calls_the_operating_system_and_reports_its_error()
     {
-        if (OperatingSystem.IsWindows()) return;                // has no such call, see formats.md
-
         using var temporary = new TemporaryDirectory();
         var files = RealFileSystem.OpenOrCreate(temporary.Path);
         files.SyncDirectory();
