@@ -123,7 +123,7 @@ public sealed class LocalVoterTests
     [InlineData("Production", "Cluster", "only in the environment Development, or in a test after UseInMemoryRaft")]
     [InlineData("Staging", "Cluster", "Addresses is empty")]
     [InlineData("Development", "Cluster", "Addresses is empty")]
-    [InlineData("Development", "Tls:CertificatePath", "Addresses is empty")]
+    [InlineData("Development", "Tls:CertificatePath", "Tls:Certificate")]
     [InlineData("Development", "Adresses:0", "Adresses is not a known option")]
     public async Task Replicas_never_lead_alone_by_mistake(string environment, string option, string error)
     {
