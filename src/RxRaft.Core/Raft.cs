@@ -40,7 +40,11 @@ public static class Raft
         var started = stored.ResetElectionDeadline() with
         {
             CommitIndex = committed,
-            Identity = stored.Identity with { Contracts = contracts ?? ValueList<RecordedContract>.Empty, RequiresCreation = requiresCreation },
+            Identity = stored.Identity with
+            {
+                Contracts = contracts ?? ValueList<RecordedContract>.Empty,
+                RequiresCreation = requiresCreation,
+            },
         };
         var dropsDigest = !settings.CheckReplay && recovered.Metadata?.ReplayDigest is not null;
         return ReportStart(started, dropsDigest)

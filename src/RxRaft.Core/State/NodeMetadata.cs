@@ -84,7 +84,8 @@ public sealed record NodeMetadata(
     public bool Equals(NodeMetadata? other) =>
         other is not null && Info == other.Info && PromisedTimeout == other.PromisedTimeout
         && FirstConfiguration == other.FirstConfiguration && AbandonedDisk.IsSameAs(other.AbandonedDisk)
-        && ReplayDigest == other.ReplayDigest && ReplacedDisks.HasSameItems(other.ReplacedDisks) && MayCreateCluster == other.MayCreateCluster
+        && ReplayDigest == other.ReplayDigest && ReplacedDisks.HasSameItems(other.ReplacedDisks)
+        && MayCreateCluster == other.MayCreateCluster
         && Peers.Keys.HasSameItems(other.Peers.Keys) && Peers.Values.HasSameItems(other.Peers.Values);
 
     /// <inheritdoc/>
