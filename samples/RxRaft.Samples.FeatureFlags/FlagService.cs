@@ -15,11 +15,12 @@ internal static class FlagService
         builder.Services.AddHealthChecks().AddRaftLiveness().AddRaftReadiness();
         builder.Services.AddAuthentication().AddScheme<AuthenticationSchemeOptions, TokenAuthentication>("token", null);
         builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireRole("operator"));
+        builder.Services.AddAuthorizationBuilder().AddPolicy("anybody", policy => policy.RequireAssertion(_ => true));
         builder.Services.AddOpenApi();
 
         var app = builder.Build();
         app.UseRaftProblems();
-        app.MapRaft(new() { OperatorPolicy = "operators" });
+        app.MapRaft(new() { OperatorPolicy = "operators", StatusPolicy = "anybody" });      // a browser sends no token
         app.MapRaftDashboard();
         app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("live") });
         app.MapHealthChecks("/ready", new() { Predicate = check => check.Tags.Contains("ready") });

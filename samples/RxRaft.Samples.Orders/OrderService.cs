@@ -37,7 +37,7 @@ internal static class OrderService
         app.UseRaftProblems();
         app.UseAntiforgery();
         app.MapPrometheusScrapingEndpoint();
-        app.MapRaft(new() { OperatorPolicy = allowsOperators ? "local" : null });
+        app.MapRaft(new() { OperatorPolicy = allowsOperators ? "local" : null, StatusPolicy = "local" });
         app.MapRaftFeed<Book>("/events", reset: (book, _) => book.Orders.Values, applied: (item, _) => Shop.FindChanged(item.Result));
 
         app.MapStaticAssets();

@@ -10,7 +10,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "An item of the outbox {{ $labels.rxraft_outbox_name }} has waited for {{ $value | humanizeDuration }}"
-          description: The alarm OutboxStuck in the leader's log names the item, its receiver and the cause.
+          description: The alarm OutboxStuck in the leader's log names the item and the cause.
 
       - alert: OutboxVeryLate
         expr: quantile by (job, rxraft_outbox_name) (0.5, rxraft_outbox_age_seconds) > 3600

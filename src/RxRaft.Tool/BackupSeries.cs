@@ -13,7 +13,7 @@ internal sealed class BackupSeries(string directory, ulong count)
         .OrderDescending(StringComparer.Ordinal);
 
     public string CreatePath(DateTime now) => count > 0
-        ? Path.Combine(Directory.CreateDirectory(directory).FullName, now.ToString(Format, CultureInfo.InvariantCulture))
+        ? Path.Combine(OwnerOnly.CreateDirectory(directory).FullName, now.ToString(Format, CultureInfo.InvariantCulture))
         : throw new ToolException(ExitCode.Usage, "--keep is 0: keep at least one backup");
 
     /// <summary>Deletes the oldest of the backups whose history the latest one continues. All others stay, and do not count.</summary>

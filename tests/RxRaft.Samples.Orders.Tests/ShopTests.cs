@@ -85,7 +85,7 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
-    public void Mail_server_that_hangs_delays_no_other_domain_and_is_named_by_the_alarm()
+    public void Mail_server_that_hangs_delays_no_other_domain_and_raises_an_alarm()
     {
         for (var i = 1; i <= 40; i++) Propose(new Place(new($"{i:D8}{0:D24}"), "tea", 100 * Second, "a@dead.example"));
         Propose(new Place(Id, "tea", 100 * Second));
@@ -93,7 +93,7 @@ public sealed class ShopTests : IDisposable
         cluster.RunFor(0.1 * Second);
         Assert.Equal(Id, Assert.Single(mailServer.Mails.Values).OrderId);
         cluster.RunFor(62 * Second);
-        Assert.Contains("'dead.example'", Assert.Single(cluster[Leader].Status.Alarms).Message);
+        Assert.Equal(AlarmKind.OutboxStuck, Assert.Single(cluster[Leader].Status.Alarms).Kind);
     }
 
     [Fact]

@@ -30,7 +30,7 @@ internal static class DataGenerations
     /// <exception cref="IOException">The file cannot be created.</exception>
     public static void MarkRestored(string volume, int generation)
     {
-        using var mark = File.Create(GetDirectory(volume, generation) + Suffix);
+        using var mark = OwnerOnly.OpenFile(GetDirectory(volume, generation) + Suffix, FileMode.Create, FileAccess.Write, FileShare.None);
         mark.Flush(flushToDisk: true);
         DirectorySync.Flush(volume);
     }

@@ -121,11 +121,9 @@ internal static class BackupCommands
         string path, bool mayReplace, Output output, Func<Stream, Task> write, CancellationToken cancellationToken)
     {
         var unfinished = $"{path}.{Guid.NewGuid():N}.part";
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {
-            await using (var file = new FileStream(unfinished, options))
+            await using (var file = OwnerOnly.OpenFile(unfinished, FileMode.CreateNew, FileAccess.Write, FileShare.Read))
             {
                 await write(file);
                 if (OperatingSystem.IsWindows()) file.Flush(flushToDisk: true); else Libc.Sync(file.SafeFileHandle, path);
