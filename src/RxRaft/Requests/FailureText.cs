@@ -15,6 +15,9 @@ namespace RxRaft;
 /// </remarks>
 internal static class FailureText
 {
+    /// <summary>How the message of System.Text.Json for a <c>NaN</c> begins.</summary>
+    private const string NumberIsNotFinite = ".NET number values such as";
+
     /// <summary>The messages of System.Text.Json that name only types and members, apart from the path at their end.</summary>
     private static readonly string[] ContractMismatches = ["JSON deserialization for type '", "The JSON value could not be converted to "];
 
@@ -28,6 +31,9 @@ internal static class FailureText
         var text = string.Join(", caused by ", hidden.Concat(chain.Skip(hidden.Count).Take(1).Select(Describe)));
         return hidden.Count < chain.Count ? text : $"{text}, whose message may quote data";
     }
+
+    /// <summary>Like <see cref="Describe"/>, but a message without data needs no type before it.</summary>
+    public static string GetMessage(Exception failure) => HasNoData(failure) ? GetOwnMessage(failure) : Describe(failure);
 
     /// <summary>Returns what a logger or a trace may get in place of the exception. It has the same stack trace.</summary>
     public static Exception Redact(Exception failure) => ListWithCauses(failure).All(HasNoData) ? failure : new RedactedException(failure);
@@ -43,6 +49,7 @@ internal static class FailureText
             request.Cause is not (RejectionCause.QueryFailed or RejectionCause.InvalidRequest or RejectionCause.InvalidValue),
         StorageCorruptionException or StateMachineDefectException or SerializationLossException or TypeNotKeptException => true,
         TypeLoadException or TypeInitializationException or MissingMemberException or BadImageFormatException => true,
+        ArgumentException when failure.Message.StartsWith(NumberIsNotFinite, StringComparison.Ordinal) => true,
         _ => LocalFailures.IsMissingAssembly(failure) || LoggableMessages.IsMarked(failure) || IsLiteral(failure.Message),
     };
 

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Net;
 using System.Net.Http;
+using System.Reactive.Linq;
 using System.Text;
 using System.Text.Json;
 
@@ -32,6 +33,16 @@ public sealed class FailureTextTests
     public void Own_message_does_not_repeat_that_of_its_cause() => Assert.Equal(
         "SerializationLossException: Token cannot be written: FormatException, whose message may quote data",
         FailureText.Describe(new SerializationLossException($"Token cannot be written: {Secret}", new FormatException(Secret))));
+
+    [Fact]
+    public void Failed_snapshot_does_not_quote_the_state()
+    {
+        var failure = new SerializationLossException($"the state cannot be read back: {Secret}", new FormatException(Secret));
+
+        Assert.Equal(
+            new Input.SnapshotFailed("the state cannot be read back: FormatException, whose message may quote data"),
+            Observable.Throw<Snapshot>(failure).ToInput().Wait());
+    }
 
     [Fact]
     public void Status_of_a_failed_call_is_shown() => Assert.StartsWith(

@@ -13,6 +13,6 @@ internal static class SnapshotResults
     public static IObservable<Input> ToInput(this IObservable<Snapshot> save) => save.FirstAsync()
         .Select(Input (snapshot) => new Input.SnapshotTaken(snapshot))
         .Catch((Exception failure) => IsRecoverable(failure)
-            ? Observable.Return<Input>(new Input.SnapshotFailed(failure.Message))
+            ? Observable.Return<Input>(new Input.SnapshotFailed(failure is IOException ? failure.Message : FailureText.GetMessage(failure)))
             : Observable.Throw<Input>(failure));
 }

@@ -158,7 +158,7 @@ internal sealed class DeterminismCheck<TState>(
         }
         catch (Exception failure) when (failure is not TypeNotKeptException && !LocalFailures.IsLocal(failure))
         {
-            return (state, state, ShowsData ? failure.Message : $"its serializer throws {failure.GetType().Name}");
+            return (state, state, ShowsData ? failure.Message : FailureText.GetMessage(failure));
         }
     }
 
