@@ -42,6 +42,10 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
     /// <summary>Returns the instance fields of a type and its base types. A native program sees only those that are kept.</summary>
     public static FieldInfo[] GetFields(Type? type) => type is null ? [] : [.. type.GetFields(Declared), .. GetFields(type.BaseType)];
 
+    /// <inheritdoc cref="IsIgnoredByJson"/>
+    public static bool HasJsonIgnore(MemberInfo member) =>
+        member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading;
+
     /// <summary>Returns whether a name of a property or parameter refers to this member.</summary>
     public bool HasName(string? name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 
@@ -89,9 +93,6 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
 
     private static bool IsNotSerialized(MemberInfo member) => HasJsonIgnore(member)
         || member.IsDefined(typeof(IgnoreDataMemberAttribute)) || (member is FieldInfo field && field.Attributes.HasFlag(NotSerialized));
-
-    private static bool HasJsonIgnore(MemberInfo member) =>
-        member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading;
 
     private bool IsMarked(Func<MemberInfo, bool> hasMark) => hasMark(Field) || (Property is not null && hasMark(Property));
 }

@@ -271,15 +271,9 @@ internal sealed class JsonContractCheck
             || restored.Exists(property => StoredMembers.MayBeLost(contract, property));
         hasConverters |= restored.Exists(property => property.CustomConverter is { } converter && !IsOwn(converter));
 
-        problems.AddRange(unrestored.Where(member => member.IsIgnoredByJson).Select(member =>
-            $"{path}.{member.Name} has [JsonIgnore], so its value would be lost: remove that attribute, and give "
-            + $"HTTP responses a type of their own{OrIgnore}"));
+        if (IgnoredMembers.MayRestoreAnyField(contract, members)) return;
 
-        // A callback or a hand-written setter can fill any field.
-        if (contract.OnDeserialized is not null
-            || restored.Any(property => !members.Any(member => member.HasName(GetName(property))))) return;
-
-        foreach (var member in unrestored.Where(member => !member.IsIgnoredByJson))
+        foreach (var member in unrestored)
             if (FindLoss(contract.Type, member, parameters.Length > 0, restored.Count == 0) is { } loss)
                 problems.Add($"{path}.{member.Name} {loss}");
     }
@@ -291,6 +285,8 @@ internal sealed class JsonContractCheck
     /// <summary>Explains how a member that is not read from JSON loses its value; null if it may be computed.</summary>
     private static string? FindLoss(Type type, DataMember member, bool hasParameters, bool isNothingRestored)
     {
+        if (member.IsIgnoredByJson)
+            return $"has [JsonIgnore] and cannot be stored: make it a public property with an init accessor, or remove that mark{OrIgnore}";
         if (member.Field is { IsPublic: true, IsInitOnly: false }) return $"is a field: add [JsonInclude]{OrIgnore}";
 
         // A public property is missing from the contract only if a resolver has removed it on purpose.
@@ -312,10 +308,10 @@ internal sealed class JsonContractCheck
                 : null;
     }
 
-    private static bool IsRestored(JsonTypeInfo contract, JsonPropertyInfo property) =>
+    public static bool IsRestored(JsonTypeInfo contract, JsonPropertyInfo property) =>
         property.Get is not null
         && (property.Set is not null || property.AssociatedParameter is not null || IsPopulated(contract, property));
 
-    private static string GetName(JsonPropertyInfo property) =>
+    public static string GetName(JsonPropertyInfo property) =>
         (property.AttributeProvider as MemberInfo)?.Name.Trim('_') ?? property.Name;
 }

@@ -19,11 +19,13 @@ namespace RxRaft;
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.GeneratedList)]
 internal static class StoredMembers
 {
-    private static readonly Func<object, object?, bool> AlwaysWritten = static (_, _) => true;
+    public static readonly Func<object, object?, bool> AlwaysWritten = static (_, _) => true;
 
     public static void Configure(JsonTypeInfo contract)
     {
         if (contract.Kind != JsonTypeInfoKind.Object) return;
+
+        IgnoredMembers.Include(contract);
 
         // An unknown derived type must not be read as its base type. Unknown members are skipped, as a release may have deleted them.
         contract.PolymorphismOptions?.IgnoreUnrecognizedTypeDiscriminators = false;

@@ -11,8 +11,9 @@ namespace RxRaft;
 /// and <c>HashMap</c>. So that all machines read the same value, the sorted collections of .NET get <see cref="StringComparer.Ordinal"/>
 /// for strings, and a local <see cref="DateTime"/> becomes one in UTC. Enums are written as names, and computed members are left out.
 /// <see cref="FeatureLevelAttribute"/>, <see cref="StoredNameAttribute"/> and <see cref="RaftCacheAttribute"/> apply. Converters in the
-/// options take precedence, but a <c>JsonStringEnumConverter</c> and the <c>DictionaryKeyPolicy</c> are ignored. The default of
-/// <c>MaxDepth</c> is 256. As the serializer of a command, result or query, it also keeps local times,
+/// options take precedence, but a <c>JsonStringEnumConverter</c> and the <c>DictionaryKeyPolicy</c> are ignored. So is
+/// <c>[JsonIgnore]</c> on a property that can be set. The default of <c>MaxDepth</c> is 256.
+/// As the serializer of a command, result or query, it also keeps local times,
 /// <see cref="StringComparer.OrdinalIgnoreCase"/> and texts with half a surrogate pair. Thread-safe.
 /// </remarks>
 public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IMessageSerializer<T>

@@ -1,21 +1,56 @@
 using System.Collections.Generic;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Tests;
 
 /// <summary>A member that code can fill is data, unless it is marked as a cache.</summary>
-public sealed class IgnoredMembersTests
+public sealed partial class IgnoredMembersTests
 {
+    [Fact]
+    public void Ignored_property_that_can_be_filled_is_stored_and_sent()
+    {
+        AssertKept(new OfConstructor("9f"));
+        AssertKept(new Inherited { Hash = "9f" });
+        AssertKept(new WithInit { Hash = "9f" });
+        AssertKept(new OnlyWritten { Hash = "9f" });
+        AssertKept(new Value { Hash = "9f" });
+        AssertKept(new WithGetter("9f"));
+    }
+
+    [Fact]
+    public void Generated_contract_keeps_it_too()
+    {
+        AssertKept(new OfConstructor("9f"), Generated.Default.Options);
+        AssertKept(new WithInit { Hash = "9f" }, Generated.Default.Options);
+    }
+
+    [Fact]
+    public void Ignored_property_stays_out_of_HTTP_responses()
+    {
+        var options = new JsonSerializerOptions(JsonSerializerOptions.Web).AddConvertersOf(new BankExample.Bank());
+
+        Assert.Equal("{}", JsonSerializer.Serialize(new OfConstructor("9f"), options));
+    }
+
+    [Fact]
+    public void Ignored_property_can_be_added_at_a_feature_level()
+    {
+        var serializer = SystemTextJsonSerializer<Added>.ForState();
+
+        Assert.Equal("{}", Encoding.UTF8.GetString(serializer.ToBytes(new()).Span));
+        AssertKept(new Added("9f"));
+    }
+
+    [Fact]
+    public void Ignored_property_that_another_one_restores_is_not_stored_twice() => AssertKept(new WithTwin { Text = "9f" });
+
     [Theory]
-    [InlineData(typeof(OfConstructor))]
-    [InlineData(typeof(WithInit))]
     [InlineData(typeof(WithPrivateSetter))]
     [InlineData(typeof(WithField))]
-    [InlineData(typeof(OnlyWritten))]
-    [InlineData(typeof(Inherited))]
-    public void Ignored_member_that_can_be_filled_is_refused_with_the_remedies(Type type) => Assert.Equal(
-        "state.Hash has [JsonIgnore], so its value would be lost: remove that attribute, and give HTTP responses a type of their own, "
+    public void Ignored_member_that_cannot_be_stored_is_refused_with_the_remedies(Type type) => Assert.Equal(
+        "state.Hash has [JsonIgnore] and cannot be stored: make it a public property with an init accessor, or remove that mark, "
         + "or mark it with [RaftCache] if it is computed from other members",
         Assert.Single(FindProblems(type)));
 
@@ -56,10 +91,47 @@ public sealed class IgnoredMembersTests
         Assert.Equal("state.cachedTotal", ValueDifference.Find(new Named(), changed, "state"));
     }
 
+    private static void AssertKept<T>(T value, JsonSerializerOptions? options = null)
+    {
+        var message = new SystemTextJsonSerializer<T>(options).ForMessages();
+        foreach (var serializer in new[] { SystemTextJsonSerializer<T>.ForState(options), message })
+        {
+            var bytes = serializer.ToBytes(value);
+            Assert.Equal("""{"Hash":"9f"}""", Encoding.UTF8.GetString(bytes.Span));
+            Assert.Null(ValueDifference.Find(value, serializer.ReadRequest(bytes), "value"));
+        }
+
+        Assert.Empty(FindProblems(typeof(T)));
+    }
+
     private static IReadOnlyList<string> FindProblems(Type type) =>
         JsonContractCheck.FindProblems(type, StateJson.Extend(new(), JsonForm.State), "state", refusesCultures: true);
 
     private record OfConstructor([property: JsonIgnore] string? Hash = null);
+
+    [JsonSerializable(typeof(OfConstructor))]
+    [JsonSerializable(typeof(WithInit))]
+    [JsonSerializable(typeof(string))]
+    private sealed partial class Generated : JsonSerializerContext;
+
+    private sealed record Added([property: JsonIgnore][FeatureLevel(Added = 2)] string? Hash = null);
+
+    private readonly record struct Value([property: JsonIgnore] string? Hash);
+
+    private sealed class WithGetter(string hash)
+    {
+        [JsonIgnore]
+        public string Hash { get; } = hash;
+    }
+
+    private sealed record WithTwin
+    {
+        [JsonIgnore]
+        public Uri? Address { get; init; }
+
+        [JsonPropertyName("Hash")]
+        public string Text { get => $"{Address}"; init => Address = new(value, UriKind.Relative); }
+    }
 
     private sealed record Inherited : OfConstructor;
 
