@@ -26,12 +26,19 @@ internal sealed class DataEndpoints(RaftOperations operations, RaftSettings? set
         var write = (await StateReader.CreateAsync(operations, stateMachine, aborted).ConfigureAwait(false)).CaptureState();
         RaftEndpoints.AbortWhenHostStops(response);
 
-        // On a thread of its own, because a serializer cannot await a slow caller.
-        return Results.Stream(
-            body => Task.Factory.StartNew(
-                () => BlockingWriter.Run(write, PipeWriter.Create(body), aborted), aborted, TaskCreationOptions.LongRunning,
-                TaskScheduler.Default),
-            "application/octet-stream");
+        response.ContentType = "application/octet-stream";
+        try
+        {
+            // On a thread of its own, because a serializer cannot await a slow caller.
+            await Task.Factory.StartNew(
+                () => BlockingWriter.Run(write, PipeWriter.Create(response.Body), aborted), aborted, TaskCreationOptions.LongRunning,
+                TaskScheduler.Default).ConfigureAwait(false);
+            return Results.Empty;
+        }
+        catch (SerializationLossException failure) when (!response.HasStarted)
+        {
+            return Problems.Create(StatusCodes.Status409Conflict, failure.Message);
+        }
     }
 
     public async Task<IResult> GetSettings(CancellationToken aborted)

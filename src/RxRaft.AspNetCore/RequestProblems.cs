@@ -18,7 +18,7 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
         catch (Exception failure) when (failure is RaftRequestException or ResultLostException && !http.Response.HasStarted)
         {
             var (status, outcome, detail) = Describe(failure);
-            LogFailure(logger, http.Request.Method, http.Request.Path, status, failure.Message);
+            LogFailure(logger, http.Request.Method, http.Request.Path, status, DescribeForLog(failure));
 
             var members = new Dictionary<string, object?> { ["outcome"] = outcome };
             if (failure is RaftRequestException { Failure: RequestFailure.Rejected, Cause: var cause }) members["cause"] = cause.ToString();
@@ -41,6 +41,12 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
         _ => (Status503ServiceUnavailable, "Unknown",
             "The outcome is unknown. A change may have been made, or still be made later, so a repeated request may make it twice"),
     };
+
+    /// <remarks>The message of a failed query may quote its argument, or the state.</remarks>
+    private static string DescribeForLog(Exception failure) =>
+        failure is RaftRequestException { Cause: not RejectionCause.Unspecified and var cause } && !FailureText.HasNoData(failure)
+            ? $"Rejected with the cause {cause}, whose message may quote data"
+            : FailureText.GetMessage(failure);
 
     [LoggerMessage(1, LogLevel.Warning, "{Method} {Path} is answered with {Status}: {Problem}", EventName = "RaftRequestFailed")]
     private static partial void LogFailure(ILogger logger, string method, PathString path, int status, string problem);

@@ -222,6 +222,16 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task Failed_query_is_logged_without_its_message()
+    {
+        failure = new RaftRequestException(RejectionCause.QueryFailed, "secret");
+
+        using var response = await http.GetAsync("/fail");
+
+        Assert.EndsWith("Rejected with the cause QueryFailed, whose message may quote data", Assert.Single(log.Failures));
+    }
+
     private static FeedPosition At(int index) => new(new(1), new Term(1), new LogIndex((ulong)index));
 
     private static Item.Reset Reset(FeedPosition position, string state) => new() { Position = position, State = state };
@@ -250,6 +260,8 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     {
         public ConcurrentQueue<string> Names { get; } = new();
 
+        public ConcurrentQueue<string> Failures { get; } = new();
+
         public ILogger CreateLogger(string categoryName) => this;
 
         public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
@@ -259,6 +271,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         public void Log<TState>(LogLevel level, EventId id, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             if (id.Name?.StartsWith("RaftFeed", StringComparison.Ordinal) == true) Names.Enqueue(id.Name);
+            if (id.Name == "RaftRequestFailed") Failures.Enqueue(formatter(state, exception));
         }
 
         public void Dispose() { }

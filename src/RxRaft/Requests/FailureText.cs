@@ -43,7 +43,7 @@ internal static class FailureText
         for (var link = failure; link is not null; link = link.InnerException) yield return link;
     }
 
-    private static bool HasNoData(Exception failure) => failure switch
+    public static bool HasNoData(Exception failure) => failure switch
     {
         RaftRequestException request =>
             request.Cause is not (RejectionCause.QueryFailed or RejectionCause.InvalidRequest or RejectionCause.InvalidValue),

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Google.Protobuf;
@@ -17,7 +18,8 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
     /// <inheritdoc cref="CreateExactReply"/>
     private Func<RequestOutcome<RaftResult>, Reply> CreatePlainReply => field ??= outcome => CreateReply(outcome, isExact: false);
 
-    private RoundTripCheck RoundTrips => field ??= new(node.StateMachine.Contract);
+    private RoundTripCheck RoundTrips =>
+        field ??= new(node.StateMachine.Contract, node.Definition.Queries.Select(query => query.ResultType).OfType<Type>());
 
     /// <inheritdoc cref="IRequestHandler.EnqueueAsync"/>
     public Task EnqueueAsync(Command command, RequestScope scope, ReplyTarget target, CancellationToken cancellationToken)

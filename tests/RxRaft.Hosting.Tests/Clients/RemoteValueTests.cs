@@ -100,6 +100,19 @@ public sealed class RemoteValueTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Old_client_cannot_send_back_an_answer_that_has_a_new_member()
+    {
+        cluster.Start(S1, new Current.Crm());
+        await cluster.ConnectTo(new Current.Crm()).ProposeAsync(new Current.Save(new("Ada", Phone: "555")));
+        var old = cluster.ConnectTo(new Old.Crm());
+        var form = await old.ReadAsync(Old.Crm.Edit);
+
+        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => old.ProposeAsync(new Old.Submit(form)));
+
+        Assert.Contains("would erase Form.Phone", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Old_client_can_send_a_command_that_itself_has_a_new_member()
     {
         cluster.Start(S1, new Current.Crm());
@@ -143,8 +156,18 @@ public sealed class RemoteValueTests : IAsyncDisposable
             public (Book, bool) Apply(Book book, ApplyContext context) => (new(new Customer(Name)), true);
         }
 
+        public sealed record Form(string Name);
+
+        [RaftCommand("submit")]
+        public sealed record Submit(Form Form) : ICommand<Book, bool>
+        {
+            public (Book, bool) Apply(Book book, ApplyContext context) => (new(new Customer(Form.Name)), true);
+        }
+
         public sealed class Crm : RaftStateMachine<Book>
         {
+            public static readonly RaftQuery<Book, Form> Edit = new("edit", book => new(book.Customer.Name));
+
             public static readonly RaftQuery<Book, Standing> Status = new("status", _ => new() { IsBlocked = true });
 
             public override Book InitialState => new(new Customer(""));
@@ -177,8 +200,18 @@ public sealed class RemoteValueTests : IAsyncDisposable
             public (Book, IReadOnlyDictionary<string, int>) Apply(Book book, ApplyContext context) => (book, Headers);
         }
 
+        public sealed record Form(string Name, [FeatureLevel(Added = 2)] string? Phone = null);
+
+        [RaftCommand("submit")]
+        public sealed record Submit(Form Form) : ICommand<Book, bool>
+        {
+            public (Book, bool) Apply(Book book, ApplyContext context) => (new(new Customer(Form.Name, Form.Phone)), true);
+        }
+
         public sealed class Crm : RaftStateMachine<Book>
         {
+            public static readonly RaftQuery<Book, Form> Edit = new("edit", book => new(book.Customer.Name, book.Customer.Phone));
+
             public static readonly RaftQuery<Book, Standing> Status = new("status", _ => new(IsSuspended: true));
 
             public static readonly RaftQuery<Book, Dictionary<string, int>, Dictionary<string, int>> Mirror =

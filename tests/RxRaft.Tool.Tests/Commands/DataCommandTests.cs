@@ -175,6 +175,22 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     }
 
     [Fact]
+    public async Task State_is_printed_up_to_the_limit_of_depth_and_then_refused_with_its_member()
+    {
+        var builder = CreateBuilder(raft => raft.AddStateMachine(new Chain())).UseRaftEarlyStart();
+        await using var app = builder.Build();
+        app.MapRaft(new() { OperatorPolicy = "anybody" });
+        await app.StartAsync().WaitAsync(MaxWait);
+        var chain = app.Services.GetPlainClient<Link, int, bool>();
+        string[] command = ["state", "--state-machine", "chain", "--url", app.Urls.Single()];
+
+        await chain.ProposeAsync(200);
+        (await ToolRun.Run(command)).Succeeds("\"Next\": null");
+        await chain.ProposeAsync(100);
+        (await ToolRun.Run(command)).Fails(ExitCode.Refused, "state.Next.Next");
+    }
+
+    [Fact]
     public async Task Endpoints_of_a_node_with_settings_need_the_early_start()
     {
         await using var app = CreateBuilder().Build();
@@ -184,13 +200,15 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         Assert.Contains("UseRaftEarlyStart", failure.Message, StringComparison.Ordinal);
     }
 
-    private static WebApplicationBuilder CreateBuilder(params string[] more)
+    private static WebApplicationBuilder CreateBuilder(params string[] more) => CreateBuilder(raft => raft, more);
+
+    private static WebApplicationBuilder CreateBuilder(Func<RaftBuilder, RaftBuilder> extend, params string[] more)
     {
         var address = FreePorts.GetEndPoint();
         string[] settings = ["Cluster=data", "Id=1", $"Listen={address}", $"Peers:1={address}", "AllowInMemoryStorage=true", .. more];
         var builder = WebApplication.CreateEmptyBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
         builder.WebHost.UseKestrelCore().UseUrls($"http://{FreePorts.GetEndPoint()}");
-        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(new Text()).AddSettings()
+        extend(builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"))).AddStateMachine(new Text()).AddSettings()
             .AddJob<Report>("report", "0 3 29 2 *");
         builder.Services.AddOptions<Limits>().BindConfiguration("Limits");
         builder.Services.AddAuthorizationBuilder().AddPolicy("anybody", policy => policy.RequireAssertion(_ => true));
@@ -239,6 +257,21 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
             await App.DisposeAsync();
             File.Delete(TokenFile);
         }
+    }
+
+    private sealed record Link
+    {
+        public Link? Next { get; init; }
+    }
+
+    private sealed class Chain : PlainStateMachine<Link, int, bool>
+    {
+        public override string Name => "chain";
+
+        public override Link InitialState => new();
+
+        public override (Link State, bool Result) Apply(Link state, int command, ApplyContext context) =>
+            (Enumerable.Range(0, command).Aggregate(state, (next, _) => new() { Next = next }), true);
     }
 
     private sealed class Text : PlainStateMachine<string, string, bool>

@@ -41,7 +41,7 @@ internal static partial class LogMessages
 
     [LoggerMessage(230, LogLevel.Warning,
         "No node has any data, so nothing is served. If the data was lost, restore a backup. To create a new, empty cluster, stop {Node}, "
-        + "run this command once with its user, directory and environment, and start it again: {Command}")]
+        + "run this command once with its user, directory and environment, and start it again. Replace each ... with its value: {Command}")]
     public static partial void ClusterNotCreated(this ILogger logger, NodeId node, string command);
 
     [LoggerMessage(19, LogLevel.Warning, "{Problem}")]

@@ -20,6 +20,9 @@ public abstract class RaftQuery
 
     internal abstract Type StateType { get; }
 
+    /// <summary>Null for a filter.</summary>
+    internal virtual Type? ResultType => null;
+
     /// <summary>What <c>ChangedBy</c> has declared. Without a rule, every new state may change every result.</summary>
     internal ImmutableArray<ChangeRule> Rules { get; private protected set; } = [];
 
@@ -75,6 +78,8 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     public ISerializer<TResult>? ResultSerializer { get; init => field = value?.ForMessages(); }
 
     internal override Type StateType => typeof(TState);
+
+    internal override Type ResultType => typeof(TResult);
 
     internal Func<TState, TArgument, TResult> Read { get; }
 

@@ -42,6 +42,14 @@ internal static class ScalarDigests
             : null;
     }
 
+    /// <summary>Removes what <c>==</c> ignores and converters often change: the zeros of 1.50m, and the kind of a time.</summary>
+    public static object Normalize(object value) => value switch
+    {
+        decimal number => number / 1.0000000000000000000000000000m,     // a division drops trailing zeros
+        DateTime time => DateTime.SpecifyKind(time, DateTimeKind.Utc),
+        _ => value,
+    };
+
     /// <summary>Returns whether a type is a time zone or a calendar of NodaTime. Its text is its id, and its fields are caches.</summary>
     public static bool IsKnownById(Type? type) =>
         type is not null && (type is { Namespace: "NodaTime", Name: "DateTimeZone" or "CalendarSystem" } || IsKnownById(type.BaseType));

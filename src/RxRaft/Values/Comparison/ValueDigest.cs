@@ -73,7 +73,7 @@ internal sealed class ValueDigest
         return (digest, traversal.machineDependence is { } dependence ? path + dependence : null, traversal.size);
     }
 
-    /// <summary>Computes a digest that ignores the classes, the comparers and the order of all collections.</summary>
+    /// <summary>Computes a digest that ignores the classes, comparers and order of collections, and the form of scalars.</summary>
     /// <remarks>For results: a serializer may read any collection back as a list, and no state machine sees that.</remarks>
     public static ulong ComputeForContent(object? value) => Run(value, Purpose.Content).Digest;
 
@@ -133,7 +133,7 @@ internal sealed class ValueDigest
 
         if (purpose == Purpose.Inspection) size += CopySize.Estimate(value, shape);
         if (!shape.IsImmutable) lastMutablePart = partCount;
-        if (shape.GetScalarDigest is { } getDigest) return getDigest(value);
+        if (shape.GetScalarDigest is { } getDigest) return getDigest(purpose == Purpose.Content ? ScalarDigests.Normalize(value) : value);
         if (isCyclic && depth == CyclicDepth) return shape.TypeDigest;
         if (shape.Kind is not null && dictionaries?.FindDigest(value) is { } shared) return shared;
         if (cache.Count > 0 && value is not ValueType && cache.TryGetValue(GetKey(value), out var cached))

@@ -6,13 +6,18 @@ namespace RxRaft;
 
 /// <summary>Finds the commands with which an old client could erase a member that it does not know. Thread-safe.</summary>
 /// <remarks>
-/// Such a client reads a record of the state, skips the new member, and sends the record back. The node cannot tell that from a new record.
-/// A new member of the command itself is no problem, because the client has created the command.
+/// Such a client reads a record from the state, a result or an answer, skips the new member, and sends the record back. The node cannot
+/// tell that from a new record. A new member of the command itself is no problem, because the client has created the command.
 /// </remarks>
-internal sealed class RoundTripCheck(StateMachineContract contract)
+/// <param name="answers">The types that the queries return.</param>
+internal sealed class RoundTripCheck(StateMachineContract contract, IEnumerable<Type> answers)
 {
-    private readonly System.Collections.Generic.HashSet<Type?> storedTypes =
-        [contract.State.Declaration, .. contract.State.FindAllParts().Select(part => part.Type?.Declaration)];
+    private readonly System.Collections.Generic.HashSet<Type?> readableTypes =
+    [
+        contract.State.Declaration,
+        .. contract.State.FindAllParts().Concat(contract.Results.FindAllParts()).Select(part => part.Type?.Declaration),
+        .. answers.SelectMany(answer => DeclaredPart.FindAll(answer, "answer")).Select(part => part.Type),
+    ];
 
     private readonly ConcurrentDictionary<(string Command, int ClientLevel), ContractPart[]> unknownMembers = new();
 
@@ -28,7 +33,7 @@ internal sealed class RoundTripCheck(StateMachineContract contract)
 
     private IEnumerable<ContractPart> FindUnknownMembers(string command, int clientLevel) =>
         from part in contract.Commands.Find(command)!.Type!.FindAllParts(maxLevel: clientLevel)
-        where part.Type is { Form: ContractForm.Object } record && storedTypes.Contains(record.Declaration)
+        where part.Type is { Form: ContractForm.Object } record && readableTypes.Contains(record.Declaration)
         from member in part.Type!.Parts
         where member.IsMember && member.Levels.Added > clientLevel
         select member;

@@ -6,7 +6,7 @@ internal enum CopyCheck
     /// <summary>The declarations show that the copy is right.</summary>
     None,
 
-    /// <summary>For a converter or serializer of the application, which may write 1.50 as 1.5, or leave out a library's cache.</summary>
+    /// <summary>For a converter, serializer or setter of the application. It may leave out the cache of a library's type.</summary>
     EqualsOrContent,
 
     /// <summary>For a member that may be lost. <c>Equals</c> would not show that, because an entity compares only its id.</summary>

@@ -34,7 +34,7 @@ internal sealed class JsonContractCheck
     private readonly System.Collections.Generic.HashSet<Type> visited = [];
     private readonly List<string> problems = [];
     private bool hasUnprovenMembers;
-    private bool hasConverters;
+    private bool runsApplicationCode;
 
     private JsonContractCheck(JsonSerializerOptions options, bool refusesCultures, Assembly[] application) =>
         (this.options, this.refusesCultures, this.application) = (options, refusesCultures, application);
@@ -74,7 +74,7 @@ internal sealed class JsonContractCheck
             var check = new JsonContractCheck(options, refusesCultures: false, application: []);
             check.CheckType(type, "");
             var restoresAllMembers = check is { problems: [], hasUnprovenMembers: false } && options.ReferenceHandler is null;
-            return !restoresAllMembers ? CopyCheck.Content : check.hasConverters ? CopyCheck.EqualsOrContent : CopyCheck.None;
+            return !restoresAllMembers ? CopyCheck.Content : check.runsApplicationCode ? CopyCheck.EqualsOrContent : CopyCheck.None;
         });
 
     /// <summary>Returns one text for each derived type that lacks its attribute, from the type's assembly and from another one.</summary>
@@ -126,7 +126,7 @@ internal sealed class JsonContractCheck
             else if (LanguageExtConverters.Contains(contract.Converter)) CheckLanguageExt(contract, path);
             else if (CollectionConverters.Contains(contract.Converter))
                 CheckItems(contract, type.GenericTypeArguments is [var key, _] ? key : null, type.GenericTypeArguments[^1], path);
-            else hasConverters |= !isBuiltIn && !IsOwn(contract.Converter);
+            else runsApplicationCode |= !isBuiltIn && !IsOwn(contract.Converter.GetType());
         }
         catch (TypeNotKeptException failure)
         {
@@ -138,9 +138,19 @@ internal sealed class JsonContractCheck
         }
     }
 
-    /// <summary>Returns whether a converter belongs to a package of RxRaft. Any other may round or shorten a value.</summary>
-    private static bool IsOwn(JsonConverter converter) =>
-        converter.GetType().Assembly.GetName().Name is "RxRaft" or "RxRaft.Core" or "RxRaft.Coordination" or "RxRaft.Orleans";
+    /// <summary>Returns whether a type or converter belongs to a package of RxRaft. Any other may round or shorten a value.</summary>
+    private static bool IsOwn(Type type) =>
+        type.Assembly.GetName().Name is "RxRaft" or "RxRaft.Core" or "RxRaft.Coordination" or "RxRaft.DistributedLock" or "RxRaft.Orleans";
+
+    /// <summary>Returns whether someone has written the accessors and constructors of a type, and not the compiler or a library.</summary>
+    private static bool IsOfApplication(Type type) => !IsOwn(type) && !CollectionKind.IsOfLibrary(type) && !LanguageTypes.IsFSharp(type);
+
+    /// <summary>Returns whether reading a property may change a value: by adding to a default, or in a setter or constructor.</summary>
+    /// <remarks>Extension data may have the name of another member. A native program cannot tell who has written a setter.</remarks>
+    private static bool RunsCodeWhenRead(JsonTypeInfo contract, JsonPropertyInfo property) =>
+        property.IsExtensionData || IsPopulated(contract, property)
+        || (property.AttributeProvider is PropertyInfo { SetMethod: var setter }
+            && (setter is null || (!KeptTypes.IsNative && !setter.IsDefined(typeof(CompilerGeneratedAttribute)))));
 
     /// <summary>Explains why System.Text.Json cannot restore a type that it writes as a whole; null if it can.</summary>
     private static string? FindUnsupported(Type type) =>
@@ -269,7 +279,8 @@ internal sealed class JsonContractCheck
         var unrestored = members.Where(member => !restored.Any(property => member.HasName(GetName(property)))).ToList();
         hasUnprovenMembers |= !unrestored.TrueForAll(member => IsSetForError(contract.Type, member))
             || restored.Exists(property => StoredMembers.MayBeLost(contract, property));
-        hasConverters |= restored.Exists(property => property.CustomConverter is { } converter && !IsOwn(converter));
+        runsApplicationCode |= restored.Exists(property => property.CustomConverter is { } custom && !IsOwn(custom.GetType()))
+            || (IsOfApplication(contract.Type) && restored.Exists(property => RunsCodeWhenRead(contract, property)));
 
         if (IgnoredMembers.MayRestoreAnyField(contract, members)) return;
 

@@ -52,7 +52,6 @@ internal static class StoredMembers
         {
             var isAlwaysWritten = (property.ShouldSerialize ?? AlwaysWritten) == AlwaysWritten && !MayBeLost(contract, property);
             if (!isAlwaysWritten || GetLevels(property) != FeatureLevelAttribute.Always) continue;
-            if (property.Set is null && property.AssociatedParameter is null) continue;     // it is populated
 
             property.Set ??= static (_, _) => { };
             property.IsRequired = true;

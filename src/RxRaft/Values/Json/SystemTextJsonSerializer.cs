@@ -101,8 +101,8 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IMessageSerial
     private static void RequireSameContent(T value, T copy, CopyCheck check)
     {
         if (ValueDifference.FindInCopy(value, copy, check, "value") is { } path)
-            throw new SerializationLossException($"{path} is read back with another value: correct its JsonConverter if it has one, "
-                + "or else add [JsonInclude] and a setter. If it is only a cache, mark it with [RaftCache]");
+            throw new SerializationLossException($"{path} is read back with another value: correct its JsonConverter, setter or "
+                + "constructor, or add [JsonInclude] and a setter. If it is only a cache, mark it with [RaftCache]");
     }
 
     private JsonTypeInfo<T> GetContract(ValueSource source) =>
@@ -159,6 +159,8 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IMessageSerial
         var ofCopy = Write(Deserialize(buffer.WrittenMemory), new ArrayBufferWriter<byte>());
         if (ofCopy.UnwrittenComparers < notes.UnwrittenComparers)
             throw new SerializationLossException($"{typeof(T).GetPlainName()} has {notes.FirstUnwrittenComparer}, which is not restored: "
-                + "declare it as a list, or use a Dictionary, a HashSet or an immutable one with StringComparer.OrdinalIgnoreCase");
+                + (given.ReferenceHandler is null
+                    ? "declare it as a list, or use a Dictionary, a HashSet or an immutable one with StringComparer.OrdinalIgnoreCase"
+                    : "use the default comparer, or remove the ReferenceHandler from the options of the state machine"));
     }
 }

@@ -101,6 +101,33 @@ public sealed class MessageTests
     public void Value_that_a_converter_keeps_is_accepted() => Assert.Equal(1.5m, Copy(new Price(1.500m)).Amount);
 
     [Fact]
+    public void Converter_may_change_the_form_of_a_number_even_if_Equals_cannot_tell() =>
+        Assert.Equal(1.5m, Copy(new Box<List<Price>>([new(1.500m)])).Value[0].Amount);
+
+    [Fact]
+    public void Value_that_its_own_code_changes_when_it_is_read_is_refused()
+    {
+        AssertRefused(new Tagged { Tags = { "new" } }, "value.Tags");
+        AssertRefused(new Prefixed("a"), "value.Key");
+        AssertRefused(new Scaled { Amount = 2 }, "value.Amount");
+        AssertRefused(new Extended("ada") { Rest = new() { ["Name"] = JsonElement.Parse("\"eve\"") } }, "is read back with another value");
+    }
+
+    [Fact]
+    public void Value_that_its_own_code_keeps_is_accepted()
+    {
+        Assert.Equal(0, Copy(new Scaled { Amount = 0 }).Amount);
+        Assert.Equal(1, Copy(new Extended("ada") { Rest = new() { ["Age"] = JsonElement.Parse("1") } }).Rest!["Age"].GetInt32());
+    }
+
+    [Fact]
+    public void Answer_without_a_populated_member_is_an_error()
+    {
+        Assert.Throws<JsonException>(() => Create<Tagged>().ReadAnswer("{}"u8.ToArray()));
+        Assert.Equal(["default", "new"], Create<Tagged>().ReadAnswer("""{"Tags":["new"]}"""u8.ToArray()).Tags);
+    }
+
+    [Fact]
     public void Value_at_the_limit_of_depth_is_accepted() => Assert.Equal(256, Copy(Link.Create(256)).Count());
 
     [Fact]
@@ -190,6 +217,28 @@ public sealed class MessageTests
         public static Link Create(int count) => new() { Next = count > 1 ? Create(count - 1) : null };
 
         public int Count() => 1 + (Next?.Count() ?? 0);
+    }
+
+    private sealed class Tagged
+    {
+        [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
+        public List<string> Tags { get; } = ["default"];
+    }
+
+    private sealed class Prefixed(string key)
+    {
+        public string Key { get; } = "user:" + key;
+    }
+
+    private sealed record Scaled
+    {
+        public int Amount { get; init => field = value * 100; }
+    }
+
+    private sealed record Extended(string Name)
+    {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement>? Rest { get; set; }
     }
 
     private sealed class Ring
