@@ -33,6 +33,9 @@ internal sealed class CommandKind<TState, TCommand, TResult>(RaftCommandAttribut
     : CommandKind<TState>(declaration, typeof(TCommand), typeof(TResult))
     where TCommand : ICommand<TState, TResult>
 {
+    /// <summary>Whether a serializer of the application may write the command. Those of RxRaft's own commands have tests.</summary>
+    private readonly bool isCompared = !JsonContractCheck.IsOwn(typeof(TCommand));
+
     private readonly string origin = $"{typeof(TCommand).Name}.Apply";
 
     public override (TState State, RaftResult Result) Apply(
@@ -49,15 +52,15 @@ internal sealed class CommandKind<TState, TCommand, TResult>(RaftCommandAttribut
         JsonSerializer.Serialize(writer, (TCommand)command, options.GetContract<TCommand>());
 
     public override ContentSerializer<ICommand<TState>> CreateCommandSerializer(ISerializerSource source) =>
-        new Content<ICommand<TState>, TCommand>(source, static command => (TCommand)command, RequireValue, isCommand: true);
+        new Content<ICommand<TState>, TCommand>(source, static command => (TCommand)command, RequireValue, isCompared);
 
     public override ContentSerializer<RaftResult> CreateResultSerializer(ISerializerSource source) =>
         new Content<RaftResult, TResult>(
-            source, static result => result.Unwrap<TResult>(), RaftResult.Create<TCommand, TResult>, isCommand: false);
+            source, static result => result.Unwrap<TResult>(), RaftResult.Create<TCommand, TResult>, isCompared: false);
 
     private ICommand<TState> RequireValue(TCommand? command) => command ?? throw new JsonException($"The command '{Name}' is null");
 
-    private sealed class Content<T, TValue>(ISerializerSource source, Func<T, TValue> unwrap, Func<TValue, T> wrap, bool isCommand)
+    private sealed class Content<T, TValue>(ISerializerSource source, Func<T, TValue> unwrap, Func<TValue, T> wrap, bool isCompared)
         : ContentSerializer<T>
     {
         private readonly ISerializer<TValue> serializer =
@@ -69,7 +72,7 @@ internal sealed class CommandKind<TState, TCommand, TResult>(RaftCommandAttribut
 
         public override void Write(T value, IBufferWriter<byte> writer)
         {
-            if (isCommand && serializer is not SystemTextJsonSerializer<TValue>) WriteAndCompare(unwrap(value), writer);
+            if (isCompared && serializer is not SystemTextJsonSerializer<TValue>) WriteAndCompare(unwrap(value), writer);
             else serializer.Serialize(unwrap(value), writer);
         }
 

@@ -139,7 +139,7 @@ internal sealed class JsonContractCheck
     }
 
     /// <summary>Returns whether a type or converter belongs to a package of RxRaft. Any other may round or shorten a value.</summary>
-    private static bool IsOwn(Type type) =>
+    public static bool IsOwn(Type type) =>
         type.Assembly.GetName().Name is "RxRaft" or "RxRaft.Core" or "RxRaft.Coordination" or "RxRaft.DistributedLock" or "RxRaft.Orleans";
 
     /// <summary>Returns whether someone has written the accessors and constructors of a type, and not the compiler or a library.</summary>

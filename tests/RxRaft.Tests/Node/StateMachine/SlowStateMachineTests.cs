@@ -63,7 +63,8 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
             .Timeout(MaxWait).ToTask();
 
         Assert.Equal((term, false), (later.CurrentTerm, result.IsCompleted));
-        foreach (var node in nodes) Assert.Matches(@"the command at #\d+ \(0\)", (await WaitForAlarms(node.Node, count: 1))[0].Message);
+        foreach (var node in nodes)
+            Assert.Matches(@"the command at #\d+ \(no name\)", (await WaitForAlarms(node.Node, count: 1))[0].Message);
         stateMachine.SlowCommand.Release();
         Assert.Equal(1_000, await result.WaitAsync(MaxWait));
     }
