@@ -43,7 +43,6 @@ public readonly record struct ApplyContext
     /// <summary>The library level of the command, from 1.</summary>
     /// <remarks>An application may store the text or the members of a context, so neither must depend on it.</remarks>
     [JsonIgnore]
-    [RaftCache]
     internal int LibraryLevel { get => field + 1; init => field = value - 1; }
 
     /// <summary>Whether a leader only tries the command of a timer, to find the next one. The outcome is thrown away.</summary>

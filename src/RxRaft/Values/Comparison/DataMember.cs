@@ -53,12 +53,15 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
         !Field.FieldType.IsAssignableTo(typeof(Delegate)) && !Field.FieldType.IsPointer
         && !(Field.FieldType.IsGenericType && Field.FieldType.GetGenericTypeDefinition() == typeof(Lazy<>))
         && !IsMarked(member => member.IsDefined(typeof(RaftCacheAttribute))) && !IsHashCodeOfLibrary
-        && (CanBeFilled || !(IsMarked(IsNotSerialized) || CreatesItsOwnType));
+        && ((CanBeFilled && !IsOfCore) || !(IsMarked(IsNotSerialized) || CreatesItsOwnType));
 
     /// <summary>Whether the value can come from outside: through a constructor, an accessor, or a public field.</summary>
     private bool CanBeFilled => Property?.SetMethod is not null || Field is { IsPublic: true, IsInitOnly: false }
         || Field.DeclaringType!.GetConstructors(Declared).SelectMany(constructor => constructor.GetParameters())
             .Any(parameter => HasName(parameter.Name));
+
+    /// <summary>What these types ignore must stay out of a state, such as the library level in an <see cref="ApplyContext"/>.</summary>
+    private bool IsOfCore => Field.DeclaringType!.Assembly == typeof(ApplyContext).Assembly;
 
     /// <summary>Whether it is a cache like <c>Inverse</c>, whose property would create objects without end.</summary>
     private bool CreatesItsOwnType => MayBeCache && Property is not null && Field.FieldType == Field.DeclaringType;

@@ -158,7 +158,8 @@ internal sealed class DeterminismCheck<TState>(
         }
         catch (Exception failure) when (failure is not TypeNotKeptException && !LocalFailures.IsLocal(failure))
         {
-            return (state, state, ShowsData ? failure.Message : FailureText.GetMessage(failure));
+            var showsMessage = ShowsData || failure is SerializationLossException { InnerException: null };
+            return (state, state, showsMessage ? failure.Message : $"its serializer throws {failure.GetType().Name}");
         }
     }
 

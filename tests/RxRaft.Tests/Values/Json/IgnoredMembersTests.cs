@@ -82,6 +82,10 @@ public sealed partial class IgnoredMembersTests
         Assert.Equal("state.Hash", ValueDifference.Find(new OfConstructor("9f"), new OfConstructor(null), "state"));
 
     [Fact]
+    public void Library_level_of_a_stored_context_is_no_data() =>
+        Assert.Null(ValueDifference.Find(new ApplyContext { LibraryLevel = 2 }, new ApplyContext(), "state"));
+
+    [Fact]
     public void Field_is_data_whatever_its_name()
     {
         var changed = new Named();
