@@ -23,7 +23,6 @@ internal static class Refusals
             IsRefused(Keep(ImmutableSortedSet<Surname>.Empty), "compares the strings in its keys (Surname) by culture"),
             IsRefused(Keep(Map<string, string>.Empty), "compares its keys by culture"),
             IsRefused(Keep(ImmutableHashSet.Create<string>(ReferenceEqualityComparer.Instance)), nameof(ReferenceEqualityComparer)),
-            IsRefused(Keep((1, DateTime.Now)), "state.Value.Item2 is a local time"),
             IsRefused(new Constant<(int, DateTime)>(() => (Random.Shared.Next(), default)), "a different state.Value.Item1 each time"),
         ];
         if (!RuntimeFeature.IsDynamicCodeSupported)

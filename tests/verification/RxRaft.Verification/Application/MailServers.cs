@@ -36,7 +36,7 @@ internal sealed class MailServers(Shop shop)
         shop.Swarm
             .Eventually("mails are sent", () => IsOnTime(Reliable), Shop.RecoveryLimit)
             .Eventually("mails are sent after an outage", () => refuses || hangs || IsOnTime(Unreliable), RetryLimit)
-            .HoldsOrIsReported("late mails are reported", () => IsOnTime(Unreliable), Unreliable)
+            .HoldsOrIsReported("late mails are reported", () => IsOnTime(Unreliable), "The outbox item mails-")
             .AlwaysInClone("a clone sends no mail", () => sent.Count == 0);
         shop.ExpectPromptly("mails are sent", () => IsOnTime(Reliable) || HadBurst, seconds: 18);
 
