@@ -8,10 +8,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.AspNetCore;
 
-/// <summary>Decides who sees the status or the dashboard.</summary>
+/// <summary>Authorizes requests for the status and the dashboard.</summary>
 /// <remarks>
 /// What the application has chosen for them decides: a <see cref="RaftEndpointOptions.StatusPolicy"/>, <c>RequireAuthorization</c>, or its
-/// fallback policy. Without any of these, they are open in Development, and elsewhere only to those who may read data.
+/// fallback policy. Without any of these, they are open in Development, and elsewhere need the operator or data policy.
 /// </remarks>
 internal sealed class StatusAccess
 {

@@ -29,7 +29,7 @@ internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> No
         options.Id = Nodes.FirstOrDefault(node => $"{node}" == Name).Value;
         options.IdFromHostName = false;
         options.DataDirectory = null;
-        options.IsDataDisposable = true;        // the simulation is the operator who creates the cluster
+        options.IsDataDisposable = true;        // simulated nodes create their cluster at the first start
         options.Peers.Clear();
         foreach (var peer in Nodes) options.Peers[$"{peer.Value}"] = ClientNetwork.GetAddress(peer);
     }

@@ -3,7 +3,7 @@ using System.Runtime.Versioning;
 
 namespace RxRaft.Tool;
 
-/// <summary>Who can read what a node and the tool write. Windows has no modes.</summary>
+/// <summary>The modes of the files that a node and the tool write. Windows has no modes.</summary>
 [Trait(Category.Name, Category.Integration)]
 public sealed class FileModeTests
 {

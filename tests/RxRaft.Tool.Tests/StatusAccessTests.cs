@@ -9,7 +9,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Tool;
 
-/// <summary>Who sees the status and the dashboard. The caller meets the policy "allow", and not the policy "deny".</summary>
+/// <summary>Access to the status and the dashboard. The caller meets the policy "allow", and not the policy "deny".</summary>
 [Trait(Category.Name, Category.Integration)]
 public sealed class StatusAccessTests : IDisposable
 {

@@ -179,7 +179,7 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
         public void Dispose() => pinned = outer;
     }
 
-    /// <param name="ReadPaths">Null if nobody needs them.</param>
+    /// <param name="ReadPaths">Null if they are not needed.</param>
     public sealed record Pin(SettingsProvider Owner, View View, ISet<string>? ReadPaths, bool IsDryRun = false);
 
     /// <summary>Separates the marks of replaced sections from the values.</summary>

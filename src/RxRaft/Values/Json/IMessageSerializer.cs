@@ -13,7 +13,7 @@ internal enum ValueSource
     Answer,
 }
 
-/// <summary>A serializer that knows what else than stored data it may have to read, and who else may read its bytes.</summary>
+/// <summary>A serializer with stricter rules for requests and answers, and a conversion of its bytes for older readers.</summary>
 internal interface IMessageSerializer<out T>
 {
     T Read(ReadOnlyMemory<byte> bytes, ValueSource source);

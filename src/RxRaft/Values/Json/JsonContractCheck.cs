@@ -142,11 +142,11 @@ internal sealed class JsonContractCheck
     public static bool IsOwn(Type type) =>
         type.Assembly.GetName().Name is "RxRaft" or "RxRaft.Core" or "RxRaft.Coordination" or "RxRaft.DistributedLock" or "RxRaft.Orleans";
 
-    /// <summary>Returns whether someone has written the accessors and constructors of a type, and not the compiler or a library.</summary>
+    /// <summary>Returns whether a type may have hand-written accessors or constructors of the application.</summary>
     private static bool IsOfApplication(Type type) => !IsOwn(type) && !CollectionKind.IsOfLibrary(type) && !LanguageTypes.IsFSharp(type);
 
     /// <summary>Returns whether reading a property may change a value: by adding to a default, or in a setter or constructor.</summary>
-    /// <remarks>Extension data may have the name of another member. A native program cannot tell who has written a setter.</remarks>
+    /// <remarks>Extension data may have the name of another member. A native program lacks the mark of a generated setter.</remarks>
     private static bool RunsCodeWhenRead(JsonTypeInfo contract, JsonPropertyInfo property) =>
         property.IsExtensionData || IsPopulated(contract, property)
         || (property.AttributeProvider is PropertyInfo { SetMethod: var setter }
