@@ -4,7 +4,7 @@ using RxRaft;
 namespace Examples.Reservations;
 
 // begin-snippet: timers-example
-public sealed record Reservation(TimeSpan Until, ulong Id, string Account, int Amount) : IComparable<Reservation>
+public sealed record Reservation(TimeSpan Until, Guid Id, string Account, int Amount) : IComparable<Reservation>
 {
     public int CompareTo(Reservation? other) => (Until, Id).CompareTo((other!.Until, other.Id));
 }
@@ -21,7 +21,7 @@ public sealed record Reserve(string Account, int Amount) : ICommand<Accounts, Re
     {
         if (Amount <= 0 || accounts.Balances.GetValueOrDefault(Account) < Amount) return (accounts, null);
 
-        var reservation = new Reservation(context.ElapsedTime + TimeSpan.FromMinutes(15), context.Index.Value, Account, Amount);
+        var reservation = new Reservation(context.ElapsedTime + TimeSpan.FromMinutes(15), context.NewId(), Account, Amount);
         return (new(accounts.Credit(Account, -Amount), accounts.Reservations.Add(reservation)), reservation);
     }
 }

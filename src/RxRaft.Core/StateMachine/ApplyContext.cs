@@ -22,6 +22,7 @@ public readonly record struct ApplyContext
     public TimeSpan ElapsedTime { get; init; }
 
     /// <summary>The index of the command's entry. It grows with each command, but goes back when all voters lose data.</summary>
+    /// <remarks>So it is no id: use <c>context.NewId()</c> for that.</remarks>
     public LogIndex Index { get; init; }
 
     /// <summary>The term of the command's entry. Together with the index, in this order, it can serve as a fencing token.</summary>

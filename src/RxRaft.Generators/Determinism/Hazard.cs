@@ -18,7 +18,7 @@ internal sealed class Hazard(int number, string title, string remedy, string? re
 
     public static readonly Hazard NewId = new(
         103, "A state machine creates a new id",
-        "Let the caller put the id into the command, or keep a counter in the state", FromArgumentOrState);
+        "Use context.NewId(), or let the caller put the id into the command", FromArgumentOrState);
 
     public static readonly Hazard InputOutput = new(
         104, "A state machine does I/O or calls a service",

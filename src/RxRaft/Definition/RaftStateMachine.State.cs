@@ -199,6 +199,12 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
         return Apply(state, command, context);
     }
 
+    TState IStateMachine<TState, ICommand<TState>, RaftResult>.ApplyRestore(TState state, bool isClone, ApplyContext context)
+    {
+        ApplyContextExtensions.RestartIds();
+        return ApplyRestore(state, isClone, context);
+    }
+
     RaftTimer<TState>? IStateMachine<TState>.GetNextTimer(TState state)
     {
         using var culture = InvariantScope.Enter();

@@ -52,7 +52,8 @@ internal abstract class StateMachineWrapper<TState> : RaftStateMachine<TState>
 
     public override TState UpgradeState(TState state, int featureLevel) => inner.UpgradeState(state, featureLevel);
 
-    public override TState ApplyRestore(TState state, bool isClone, ApplyContext context) => inner.ApplyRestore(state, isClone, context);
+    public override TState ApplyRestore(TState state, bool isClone, ApplyContext context) =>
+        ((IStateMachine<TState>)inner).ApplyRestore(state, isClone, context);
 
     public override RaftTimer<TState>? GetNextTimer(TState state) => inner.GetNextTimer(state);
 

@@ -41,6 +41,7 @@ internal sealed class CommandKind<TState, TCommand, TResult>(RaftCommandAttribut
     public override (TState State, RaftResult Result) Apply(
         ICommandApplier<TState> applier, TState state, ICommand<TState> command, ApplyContext context)
     {
+        ApplyContextExtensions.RestartIds();
         var (next, result) = applier.Apply(state, (ICommand<TState, TResult>)command, context);
         return (ReplicatedState.RequireNotErased(state, next, origin), RaftResult.Create<TCommand, TResult>(result));
     }

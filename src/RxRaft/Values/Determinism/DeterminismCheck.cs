@@ -16,7 +16,7 @@ internal sealed class DeterminismCheck<TState>(
     IStateMachine<TState> stateMachine, CheckDepth depth, Action<string> report, IHashTries? tries = null)
 {
     private const string ClockAdvice =
-        "Use context.WallClock instead of the system clock, and put random values and new ids into the command";
+        "Use context.WallClock instead of the system clock, use context.NewId() for a new id, and put random values into the command";
 
     private const string ChangeInPlace = "changes the state that it gets. Return a copy instead";
 
