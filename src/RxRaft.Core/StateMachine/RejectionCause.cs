@@ -65,8 +65,8 @@ public enum RejectionCause
     SessionExpired = 18,
 
     /// <summary>
-    /// An attempt came so late that the cluster may have forgotten an earlier request with its idempotency key. That request may have been
-    /// applied, so <c>ProposeAsync</c> reports an unknown outcome instead. Do not repeat it.
+    /// The idempotency key is unknown, but so old that the cluster may have forgotten it. This call had no effect, but an earlier one may
+    /// have been applied, so the <c>Failure</c> is <c>Unknown</c>. Do not repeat the request.
     /// </summary>
     IdempotencyKeyExpired = 19,
 
@@ -77,6 +77,12 @@ public enum RejectionCause
 
     /// <summary>A change feed cannot continue without a reset, and its subscriber allows none.</summary>
     ResetRequired = 21,
+
+    /// <summary>
+    /// The idempotency key belongs to another command, or has another fingerprint. That first command was applied, unless it has thrown,
+    /// and this one had no effect. The error does not contain the first result. Give each operation its own key.
+    /// </summary>
+    IdempotencyKeyReused = 22,
 
     /// <summary>
     /// The log of the leader, or of a follower that its quorum needs, has reached <see cref="SnapshotPolicy.MaxLogBytes"/>: its snapshots

@@ -29,6 +29,18 @@ internal sealed class HostedNodeClient<TState>(RaftHost host) : IRaftClient<TSta
     public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, string idempotencyKey) =>
         DeferRequest(node => node.Propose(command, idempotencyKey));
 
+    public Task<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, RequestKey key, CancellationToken cancellationToken = default) =>
+        Run(node => node.ProposeAsync(command, key, cancellationToken), cancellationToken);
+
+    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, RequestKey key) =>
+        DeferRequest(node => node.Propose(command, key));
+
+    public Task<object?> ProposeAsync(ICommand<TState> command, RequestKey key, CancellationToken cancellationToken = default) =>
+        Run(node => node.ProposeAsync(command, key, cancellationToken), cancellationToken);
+
+    public IObservable<object?> Propose(ICommand<TState> command, RequestKey key) => DeferRequest(node => node.Propose(command, key));
+
     public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
         RunStream(node => node.ProposeInOrder(commands));
 

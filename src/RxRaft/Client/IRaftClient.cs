@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -51,20 +52,30 @@ public interface IRaftClient<TState>
     Task<TResult> ProposeAsync<TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken = default);
 
     /// <summary>Proposes a command that is applied once, even if another call or another process repeats it with the same key.</summary>
-    /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
+    /// <param name="command">The command for the state machine. It must be the same in every call with this key.</param>
     /// <param name="idempotencyKey">
-    /// Not empty. All clients share one set of keys, so add the user's name to a key from outside. Another call may repeat the request if
-    /// it begins within half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/> after the first one. A call that takes so long that
-    /// the cluster may have forgotten the key ends with an unknown outcome.
+    /// Not empty. All clients share one set of keys, so add the user's name to a key from outside. The cluster keeps it for seven days
+    /// unless its room is needed, and at least for <see cref="ProtocolOptions.IdempotencyKeyLifetime"/>. After that, a call applies the
+    /// command again. A <see cref="RequestKey"/> with a time prevents that.
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
     /// <returns>The result of the first command with this key. If that command has failed, its failure is thrown again.</returns>
-    /// <exception cref="ArgumentException">
-    /// The key is null or empty, contains half a surrogate pair, or was used for another type of command. Nothing was applied.
+    /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair. Nothing was applied.</exception>
+    /// <exception cref="RaftRequestException">
+    /// With <see cref="RejectionCause.IdempotencyKeyReused"/>, the key belongs to another command. With
+    /// <see cref="RejectionCause.IdempotencyKeyExpired"/>, the cluster may have forgotten it.
     /// </exception>
     /// <inheritdoc cref="ProposeAsync{TResult}(ICommand{TState, TResult}, CancellationToken)" path="/*[not(self::param)]"/>
     Task<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default);
+
+    /// <summary>Proposes a command with a key that may know when its operation began, or have a fingerprint of its request.</summary>
+    /// <param name="command">The command for the state machine. It may differ between calls only if the key has a fingerprint.</param>
+    /// <param name="key">The same in every call for this operation.</param>
+    /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
+    /// <inheritdoc cref="ProposeAsync{TResult}(ICommand{TState, TResult}, string, CancellationToken)" path="/returns|/exception"/>
+    [OverloadResolutionPriority(-1)]        // so that the argument "default" is not ambiguous
+    Task<TResult> ProposeAsync<TResult>(ICommand<TState, TResult> command, RequestKey key, CancellationToken cancellationToken = default);
 
     /// <summary>Returns an observable that stands for one command. It is applied at most once, however often you subscribe.</summary>
     /// <param name="command">The command for the state machine. The first subscription proposes it.</param>
@@ -82,11 +93,18 @@ public interface IRaftClient<TState>
     IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command);
 
     /// <summary>Returns an observable for a command that is applied once, even if another process repeats it with the same key.</summary>
-    /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
+    /// <param name="command">The command for the state machine. It must be the same in every call with this key.</param>
     /// <param name="idempotencyKey">The rules are those of <c>ProposeAsync</c>.</param>
     /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair.</exception>
     /// <inheritdoc cref="Propose{TResult}(ICommand{TState, TResult})" path="/*[not(self::param)]"/>
     IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, string idempotencyKey);
+
+    /// <summary>Returns an observable for a command with a key that may have a time or a fingerprint.</summary>
+    /// <param name="command">The command for the state machine. It may differ between calls only if the key has a fingerprint.</param>
+    /// <param name="key">The rules are those of <c>ProposeAsync</c>.</param>
+    /// <inheritdoc cref="Propose{TResult}(ICommand{TState, TResult}, string)" path="/returns|/exception"/>
+    [OverloadResolutionPriority(-1)]
+    IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, RequestKey key);
 
     /// <summary>
     /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload,
@@ -131,6 +149,11 @@ public interface IRaftClient<TState>
     /// <inheritdoc cref="ProposeAsync{TResult}(ICommand{TState, TResult}, string, CancellationToken)" path="/*[not(self::summary)]"/>
     Task<object?> ProposeAsync(ICommand<TState> command, string idempotencyKey, CancellationToken cancellationToken = default);
 
+    /// <summary>Proposes a command with a key, whose result type is unknown at compile time, like the generic overload.</summary>
+    /// <inheritdoc cref="ProposeAsync{TResult}(ICommand{TState, TResult}, RequestKey, CancellationToken)" path="/*[not(self::summary)]"/>
+    [OverloadResolutionPriority(-1)]
+    Task<object?> ProposeAsync(ICommand<TState> command, RequestKey key, CancellationToken cancellationToken = default);
+
     /// <summary>Returns an observable for a command whose result type is unknown at compile time, like the generic overload.</summary>
     /// <inheritdoc cref="Propose{TResult}(ICommand{TState, TResult})" path="/*[not(self::summary)]"/>
     IObservable<object?> Propose(ICommand<TState> command);
@@ -138,6 +161,11 @@ public interface IRaftClient<TState>
     /// <summary>Returns an observable for a command with a key, whose result type is unknown at compile time.</summary>
     /// <inheritdoc cref="Propose{TResult}(ICommand{TState, TResult}, string)" path="/*[not(self::summary)]"/>
     IObservable<object?> Propose(ICommand<TState> command, string idempotencyKey);
+
+    /// <summary>Returns an observable for a command with a key, whose result type is unknown at compile time.</summary>
+    /// <inheritdoc cref="Propose{TResult}(ICommand{TState, TResult}, RequestKey)" path="/*[not(self::summary)]"/>
+    [OverloadResolutionPriority(-1)]
+    IObservable<object?> Propose(ICommand<TState> command, RequestKey key);
 
     /// <summary>Proposes commands with different types of results in their order, by the rules of the typed overload.</summary>
     /// <inheritdoc cref="ProposeInOrder{TResult}" path="/*[not(self::summary)]"/>

@@ -30,24 +30,37 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
 
     public Task<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default) =>
-        StartProposal(command, CheckKey(idempotencyKey), RaftResult.Select<TResult>, onTimeout: null, cancellationToken);
+        StartProposal(command, CommandKey.Create(idempotencyKey), RaftResult.Select<TResult>, onTimeout: null, cancellationToken);
 
     public Task<object?> ProposeAsync(ICommand<TState> command, CancellationToken cancellationToken = default) =>
         StartProposal(command, key: null, RaftResult.SelectValue, onTimeout: null, cancellationToken);
 
     public Task<object?> ProposeAsync(ICommand<TState> command, string idempotencyKey, CancellationToken cancellationToken = default) =>
-        StartProposal(command, CheckKey(idempotencyKey), RaftResult.SelectValue, onTimeout: null, cancellationToken);
+        StartProposal(command, CommandKey.Create(idempotencyKey), RaftResult.SelectValue, onTimeout: null, cancellationToken);
+
+    public Task<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, RequestKey key, CancellationToken cancellationToken = default) =>
+        StartProposal(command, CommandKey.Create(key), RaftResult.Select<TResult>, onTimeout: null, cancellationToken);
+
+    public Task<object?> ProposeAsync(ICommand<TState> command, RequestKey key, CancellationToken cancellationToken = default) =>
+        StartProposal(command, CommandKey.Create(key), RaftResult.SelectValue, onTimeout: null, cancellationToken);
+
+    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, RequestKey key) =>
+        CreateProposal(command, CommandKey.Create(key), RaftResult.Select<TResult>);
+
+    public IObservable<object?> Propose(ICommand<TState> command, RequestKey key) =>
+        CreateProposal(command, CommandKey.Create(key), RaftResult.SelectValue);
 
     public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command) =>
         CreateProposal(command, key: null, RaftResult.Select<TResult>);
 
     public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, string idempotencyKey) =>
-        CreateProposal(command, CheckKey(idempotencyKey), RaftResult.Select<TResult>);
+        CreateProposal(command, CommandKey.Create(idempotencyKey), RaftResult.Select<TResult>);
 
     public IObservable<object?> Propose(ICommand<TState> command) => CreateProposal(command, key: null, RaftResult.SelectValue);
 
     public IObservable<object?> Propose(ICommand<TState> command, string idempotencyKey) =>
-        CreateProposal(command, CheckKey(idempotencyKey), RaftResult.SelectValue);
+        CreateProposal(command, CommandKey.Create(idempotencyKey), RaftResult.SelectValue);
 
     public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
         SelectAll(streams.Propose(commands), static result => result.Unwrap<TResult>());
@@ -105,12 +118,6 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
 
     public void ReportFailure(string stream, Exception failure) => Channel.ReportFailure(stream, failure);
 
-    private static string CheckKey(string idempotencyKey)
-    {
-        CommandKey.ThrowIfInvalid(idempotencyKey);
-        return idempotencyKey;
-    }
-
     private static async IAsyncEnumerable<T> SelectAll<T>(
         IAsyncEnumerable<RaftResult> results, Func<RaftResult, T> select,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -137,14 +144,14 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
             _ = telemetry.MeasureAttempt(command, static attempt => attempt.ObserveAttempt());
     }
 
-    private IObservable<T> CreateProposal<T>(ICommand<TState> command, string? key, Func<Type, RaftResult, T> select)
+    private IObservable<T> CreateProposal<T>(ICommand<TState> command, CommandKey? key, Func<Type, RaftResult, T> select)
     {
         ArgumentNullException.ThrowIfNull(command);
         return Channel.Observables.Propose(onTimeout => StartProposal(command, key, select, onTimeout, CancellationToken.None));
     }
 
     private Task<T> StartProposal<T>(
-        ICommand<TState> command, string? key, Func<Type, RaftResult, T> select, TimeoutHandler? onTimeout,
+        ICommand<TState> command, CommandKey? key, Func<Type, RaftResult, T> select, TimeoutHandler? onTimeout,
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -158,7 +165,7 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
 
     // A separate method, so that calls without telemetry allocate no closure.
     private Task<T> MeasureProposal<T>(
-        ICommand<TState> command, string? key, Func<Type, RaftResult, T> select, TimeoutHandler? onTimeout,
+        ICommand<TState> command, CommandKey? key, Func<Type, RaftResult, T> select, TimeoutHandler? onTimeout,
         CancellationToken cancellationToken) =>
         telemetry!.MeasureProposal(() => proposer.Propose(command, key, select, onTimeout, cancellationToken));
 }

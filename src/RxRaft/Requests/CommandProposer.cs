@@ -23,7 +23,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     /// <param name="select">Also gets the class of the command. It may throw only an <see cref="ArgumentException"/>.</param>
     /// <param name="onTimeout">With null, the first timeout ends the call.</param>
     public Task<T> Propose<T>(
-        TCommand value, string? idempotencyKey, Func<Type, TResult, T> select, TimeoutHandler? onTimeout,
+        TCommand value, CommandKey? idempotencyKey, Func<Type, TResult, T> select, TimeoutHandler? onTimeout,
         CancellationToken cancellationToken)
     {
         var call = new Call<T>(this, value!.GetType(), select, onTimeout) { CancellationToken = cancellationToken };
@@ -39,7 +39,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
         return call.Outcome;
     }
 
-    private void Start(ClientCommand<TResult> command, TCommand value, string? idempotencyKey)
+    private void Start(ClientCommand<TResult> command, TCommand value, CommandKey? idempotencyKey)
     {
         try
         {

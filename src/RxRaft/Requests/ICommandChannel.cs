@@ -19,7 +19,7 @@ internal interface ICommandChannel<in TCommand, TResult>
     /// <summary>Serializes a command.</summary>
     /// <param name="command">The caller's command.</param>
     /// <param name="idempotencyKey">Null if the caller gave none.</param>
-    PreparedCommand Prepare(TCommand command, string? idempotencyKey);
+    PreparedCommand Prepare(TCommand command, CommandKey? idempotencyKey);
 
     /// <summary>Makes one attempt to open a session.</summary>
     /// <param name="isOrdered">See <see cref="Payload.OpenSession.IsOrdered"/>.</param>

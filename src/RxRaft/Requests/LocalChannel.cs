@@ -19,7 +19,7 @@ internal sealed class LocalChannel<TState>(
     /// <remarks>The time of the last step.</remarks>
     public MonotonicTime CoarseTime => node.State.Now;
 
-    public PreparedCommand Prepare(ICommand<TState> command, string? idempotencyKey)
+    public PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey)
     {
         var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue)
             .AllowLevel1(stateMachine.CommandSerializer, node.State);
@@ -27,7 +27,7 @@ internal sealed class LocalChannel<TState>(
         // RxRaft's own commands are essential. An item of an outbox that could not be marked as done would be sent again.
         if (requests == requests.Internal || (EssentialScope.IsActive && StateQuota.HasReserve(node.State)))
             prepared = prepared with { IsEssential = true };
-        return idempotencyKey is null ? prepared : prepared with { Key = new(idempotencyKey, CallStart: node.Now) };
+        return idempotencyKey is null ? prepared : prepared with { Key = idempotencyKey with { CallStart = node.Now } };
     }
 
     public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, Deadline deadline, CancellationToken cancellationToken)
@@ -51,7 +51,7 @@ internal sealed class LocalChannel<TState>(
 
     private void Submit(ClientCommand<RaftResult> command)
     {
-        IdempotencyKey? key = command.Prepared.Key is var (text, callStart)
+        IdempotencyKey? key = command.Prepared.Key is { Text: var text, CallStart: var callStart }
             ? PreparedCommand.CreateKey(text, node.State.Options, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)
             : null;
         requests.Propose(command, command.Prepared.GetBytes(node.State), key);

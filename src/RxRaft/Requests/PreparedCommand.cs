@@ -114,23 +114,6 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     }
 }
 
-/// <summary>The idempotency key of a command, as its caller gave it.</summary>
-/// <param name="Text">Not empty.</param>
-/// <param name="CallStart">When the call began, on the clock of its channel.</param>
-internal sealed record CommandKey(string Text, MonotonicTime CallStart)
-{
-    /// <summary>Checks a caller's key. UTF-8 replaces half a surrogate pair, so two different keys could count as one.</summary>
-    /// <exception cref="ArgumentException">It is null, empty, or not valid UTF-16.</exception>
-    public static void ThrowIfInvalid(string idempotencyKey)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(idempotencyKey);
-        if (Ascii.IsValid(idempotencyKey) || Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(idempotencyKey)) == idempotencyKey) return;
-
-        throw new ArgumentException(
-            "The key contains half a surrogate pair: do not cut text within a character, and put bytes in Base64", nameof(idempotencyKey));
-    }
-}
-
 /// <summary>The buffer into which a thread serializes one value after the other. A serializer may use it again within its call.</summary>
 internal sealed class SerializationBuffer : IBufferWriter<byte>
 {

@@ -21,14 +21,14 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
     private MonotonicTime Now => sender.Pool.Loop.Time;
 
     /// <remarks>The node that receives the command checks whether its feature level is active.</remarks>
-    public PreparedCommand Prepare(ICommand<TState> command, string? idempotencyKey)
+    public PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey)
     {
         var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
         var plain = stateMachine.CommandSerializer.ToPlain(bytes.Memory);
         return new(bytes.Memory, PreparedCommand.GetLevels(stateMachine, command, bytes.Span).Needed)
         {
             Level1Bytes = plain.Equals(bytes.Memory) ? null : plain.ToArray(),
-            Key = idempotencyKey is null ? null : new(idempotencyKey, Now),
+            Key = idempotencyKey is null ? null : idempotencyKey with { CallStart = Now },
         };
     }
 
