@@ -195,7 +195,7 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <remarks>
     /// A <see cref="RaftRequestException"/> becomes 503, 413 for a command that is too large, or 422 for a request that the caller must
     /// correct. The member <c>outcome</c> is <c>Rejected</c>, with the <see cref="RejectionCause"/> in <c>cause</c>; <c>Unavailable</c>, if
-    /// the request had no effect; or <c>Unknown</c>, if the command may still be applied.
+    /// the request had no effect; or <c>Unknown</c>, if any command of the request was applied before the failure, or may still be.
     /// A <see cref="ResultLostException"/> becomes 409 with the outcome <c>Applied</c>, because clients repeat requests after 5xx.
     /// The exception's message is logged, but not sent: it can describe the cluster, and quote the data of other callers.
     /// </remarks>

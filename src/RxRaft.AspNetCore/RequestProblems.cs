@@ -9,22 +9,35 @@ namespace RxRaft.AspNetCore;
 /// <summary>The middleware that tells the callers of an application what has become of their commands and reads.</summary>
 internal sealed partial class RequestProblems(RequestDelegate next, ILogger logger)
 {
+    private const string EarlierCommands = "The request has failed, but may have made a part of its changes. "
+        + "Unless it has an idempotency key, a repeated request may make them twice";
+
+    /// <summary>Writes the problem details for a failed call.</summary>
+    /// <param name="mayHaveEffect">Whether any command of the request may be applied.</param>
+    public static Task Answer(HttpContext http, Exception failure, bool mayHaveEffect)
+    {
+        var (status, outcome, detail) = Describe(failure);
+        if (mayHaveEffect && failure is RaftRequestException { IsRetrySafe: true }) (outcome, detail) = ("Unknown", EarlierCommands);
+
+        var members = new Dictionary<string, object?> { ["outcome"] = outcome };
+        if (failure is RaftRequestException { Failure: RequestFailure.Rejected, Cause: var cause }) members["cause"] = cause.ToString();
+        http.Response.Clear();
+        http.Response.Headers.CacheControl = "no-store";
+        return Problems.Create(status, detail, members).ExecuteAsync(http);
+    }
+
     public async Task InvokeAsync(HttpContext http)
     {
+        using var scope = CallerScope.Begin();
+        http.Features.Set(scope);
         try
         {
             await next(http).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is RaftRequestException or ResultLostException && !http.Response.HasStarted)
         {
-            var (status, outcome, detail) = Describe(failure);
-            LogFailure(logger, http.Request.Method, http.Request.Path, status, DescribeForLog(failure));
-
-            var members = new Dictionary<string, object?> { ["outcome"] = outcome };
-            if (failure is RaftRequestException { Failure: RequestFailure.Rejected, Cause: var cause }) members["cause"] = cause.ToString();
-            http.Response.Clear();
-            http.Response.Headers.CacheControl = "no-store";
-            await Problems.Create(status, detail, members).ExecuteAsync(http).ConfigureAwait(false);
+            LogFailure(logger, http.Request.Method, http.Request.Path, Describe(failure).Status, DescribeForLog(failure));
+            await Answer(http, failure, scope.MayHaveEffect).ConfigureAwait(false);
         }
     }
 
@@ -33,11 +46,13 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
         ResultLostException => (Status409Conflict, "Applied",
             "The change was made, but its result is not available. Do not repeat it: read the current state"),
         RaftRequestException { Cause: RejectionCause.TooLarge } =>
-            (Status413PayloadTooLarge, "Rejected", "The request is too large, and has had no effect"),
+            (Status413PayloadTooLarge, "Rejected", "The request is too large, and has changed no replicated data"),
+        RaftRequestException { Cause: RejectionCause.IdempotencyKeyReused } => (Status422UnprocessableEntity, "Rejected",
+            "The idempotency key belongs to another request, which was applied. This one has changed no replicated data: use a new key"),
         RaftRequestException { Cause: RejectionCause.InvalidValue or RejectionCause.UnknownMember or RejectionCause.ConditionFailed } =>
-            (Status422UnprocessableEntity, "Rejected", "The request is not possible as it is, and has had no effect"),
+            (Status422UnprocessableEntity, "Rejected", "The request is not possible as it is, and has changed no replicated data"),
         RaftRequestException { IsRetrySafe: true, Failure: var outcome } =>
-            (Status503ServiceUnavailable, $"{outcome}", "The service cannot serve this request now, and it has had no effect"),
+            (Status503ServiceUnavailable, $"{outcome}", "The service cannot serve this request now, and it has changed no replicated data"),
         _ => (Status503ServiceUnavailable, "Unknown",
             "The outcome is unknown. A change may have been made, or still be made later, so a repeated request may make it twice"),
     };

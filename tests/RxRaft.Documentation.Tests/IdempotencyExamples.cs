@@ -1,6 +1,5 @@
 using System.Reactive.Linq;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using RxRaft;
@@ -17,11 +16,8 @@ public sealed class IdempotencyExamples
         await using var app = CreateApplication();
 
         // begin-snippet: idempotency-example
-        app.MapPost("/accounts/{name}/transfers", (
-            string name, string to, int amount,
-            [FromHeader(Name = "Idempotency-Key")] Guid requestId,
-            IRaftClient<Accounts> ledger) =>
-            ledger.ProposeAsync(new Transfer(name, to, amount), idempotencyKey: $"{name}/{requestId}"));
+        app.MapPost("/accounts/{name}/transfers", (string name, string to, int amount, IRaftClient<Accounts> ledger) =>
+            ledger.ProposeAsync(new Transfer(name, to, amount))).RequireIdempotencyKey();
         // end-snippet
 
         await app.StartAsync();
@@ -30,6 +26,8 @@ public sealed class IdempotencyExamples
 
         Assert.Equal(70, await TransferAsync("ada", "bob"));
         Assert.Equal(70, await TransferAsync("ada", "bob"));
+        client.DefaultRequestHeaders.Remove("Idempotency-Key");
+        client.DefaultRequestHeaders.Add("Idempotency-Key", $"{Guid.NewGuid()}");
         Assert.Equal(0, await TransferAsync("bob", "ada"));
 
         async Task<int> TransferAsync(string from, string to)

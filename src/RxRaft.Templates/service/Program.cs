@@ -16,8 +16,9 @@ var app = builder.Build();
 app.UseRaftProblems();                              // answers 503 while the cluster has no quorum
 app.MapHealthChecks("/ready");
 
+// HTTP clients repeat a request after a 503. With the same header Idempotency-Key, it counts only once.
 app.MapPost("/counters/{name}", (string name, IRaftClient<CounterState> counters, CancellationToken aborted) =>
-    counters.ProposeAsync(new Increment(name), aborted));
+    counters.ProposeAsync(new Increment(name), aborted)).RequireIdempotencyKey();
 
 app.MapGet("/counters/{name}", (string name, IRaftClient<CounterState> counters, CancellationToken aborted) =>
     counters.ReadAsync(CounterStateMachine.Count.For(name), aborted));

@@ -63,17 +63,17 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
         CreateProposal(command, CommandKey.Create(idempotencyKey), RaftResult.SelectValue);
 
     public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
-        SelectAll(streams.Propose(commands), static result => result.Unwrap<TResult>());
+        SelectAll(streams.Propose(commands), static result => result.Unwrap<TResult>(), isResumable: false);
 
     public IAsyncEnumerable<object?> ProposeInOrder(IAsyncEnumerable<ICommand<TState>> commands) =>
-        SelectAll(streams.Propose(commands), static result => result.Value);
+        SelectAll(streams.Propose(commands), static result => result.Value, isResumable: false);
 
     public IAsyncEnumerable<TResult> ProposeResumable<TResult>(
         string name, Func<long, IAsyncEnumerable<ICommand<TState, TResult>>> getRemaining) =>
-        SelectAll(streams.Resume(name, getRemaining), static result => result.Unwrap<TResult>());
+        SelectAll(streams.Resume(name, getRemaining), static result => result.Unwrap<TResult>(), isResumable: true);
 
     public IAsyncEnumerable<object?> ProposeResumable(string name, Func<long, IAsyncEnumerable<ICommand<TState>>> getRemaining) =>
-        SelectAll(streams.Resume(name, getRemaining), static result => result.Value);
+        SelectAll(streams.Resume(name, getRemaining), static result => result.Value, isResumable: true);
 
     public Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default) => streams.Forget(name, cancellationToken);
 
@@ -119,9 +119,10 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
     public void ReportFailure(string stream, Exception failure) => Channel.ReportFailure(stream, failure);
 
     private static async IAsyncEnumerable<T> SelectAll<T>(
-        IAsyncEnumerable<RaftResult> results, Func<RaftResult, T> select,
+        IAsyncEnumerable<RaftResult> results, Func<RaftResult, T> select, bool isResumable,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        CallerScope.Current?.AddStream(isResumable);
         await foreach (var result in results.WithCancellation(cancellationToken).ConfigureAwait(false)) yield return select(result);
     }
 
@@ -155,6 +156,21 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
+        return CallerScope.Current is { } scope
+            ? StartInScope(scope, command, key, select, onTimeout, cancellationToken)
+            : StartCall(command, key, select, onTimeout, cancellationToken);
+    }
+
+    // A separate method, so that calls outside a request allocate no closure.
+    private Task<T> StartInScope<T>(
+        CallerScope scope, ICommand<TState> command, CommandKey? ownKey, Func<Type, RaftResult, T> select, TimeoutHandler? onTimeout,
+        CancellationToken cancellationToken) =>
+        scope.Start(command, ownKey, key => StartCall(command, key, select, onTimeout, cancellationToken));
+
+    private Task<T> StartCall<T>(
+        ICommand<TState> command, CommandKey? key, Func<Type, RaftResult, T> select, TimeoutHandler? onTimeout,
+        CancellationToken cancellationToken)
+    {
         var sample = telemetry?.ProposalLatency?.Start();
         var result = telemetry is { MeasuresProposals: true }
             ? MeasureProposal(command, key, select, onTimeout, cancellationToken)

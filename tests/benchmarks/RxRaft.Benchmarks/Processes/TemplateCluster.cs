@@ -25,7 +25,9 @@ internal sealed class TemplateCluster(int electionMs, string program)
 
     public override async Task<bool> WriteAsync(int id, CancellationToken cancellationToken)
     {
-        using var response = await Http.PostAsync($"{GetUrl(id)}/counters/visits", content: null, cancellationToken);
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"{GetUrl(id)}/counters/visits");
+        request.Headers.Add("Idempotency-Key", $"{Guid.NewGuid()}");
+        using var response = await Http.SendAsync(request, cancellationToken);
         return response.IsSuccessStatusCode;
     }
 
