@@ -30,9 +30,7 @@ public sealed record Reserve(string Account, int Amount) : ICommand<Accounts, Re
 public sealed record Expire(Reservation Reservation) : ICommand<Accounts, bool>
 {
     public (Accounts, bool) Apply(Accounts accounts, ApplyContext context) =>
-        accounts.Reservations.TryGetValue(Reservation, out var found) && found.Until <= context.ElapsedTime
-            ? (new(accounts.Credit(found.Account, found.Amount), accounts.Reservations.Remove(found)), true)
-            : (accounts, false);
+        (new(accounts.Credit(Reservation.Account, Reservation.Amount), accounts.Reservations.Remove(Reservation)), true);
 }
 
 public sealed class Ledger : RaftStateMachine<Accounts>

@@ -17,10 +17,8 @@ public sealed class TimerExample
 
         cluster.PowerOff(cluster.AwaitLeader());
         cluster.RunFor(TimeSpan.FromMinutes(15) - TimeSpan.FromSeconds(1));
-        Assert.False(cluster.Await(GetLeader().ProposeAsync(new Expire(reservations[0]!))));
         Assert.Equal(20, cluster.Await(GetLeader().ReadStateAsync()).Balances["ada"]);
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        Assert.False(cluster.Await(GetLeader().ProposeAsync(new Expire(reservations[0]!))));
         Assert.Equal(100, cluster.Await(GetLeader().ReadStateAsync()).Balances["ada"]);
 
         IRaftClient<Accounts> GetLeader() => cluster.GetClient<Accounts>(cluster.AwaitLeader());

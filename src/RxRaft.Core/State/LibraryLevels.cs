@@ -11,6 +11,9 @@ internal static class LibraryLevels
     /// <summary>The level of a log before its first configuration, and of all data of RxRaft 0.1.0.</summary>
     public const int First = 1;
 
+    /// <summary>From this level, an entry can depend on a timer or on leases.</summary>
+    public const int Conditions = 2;
+
     /// <summary>The most characters in the name of a release.</summary>
     public const int MaxReleaseLength = 32;
 

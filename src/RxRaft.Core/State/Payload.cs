@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Serialization;
 
 namespace RxRaft.Protocol;
 
@@ -63,10 +64,14 @@ public closed record Payload
         /// <summary>Identifies the request at all nodes; null if its caller gave no key.</summary>
         public IdempotencyKey? Key { get; init; }
 
+        /// <summary>The clock whose due timer is applied, if the state has one. <see cref="Bytes"/> are what the leader expected.</summary>
+        [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        internal TimerKind Timer { get; init; }
+
         /// <inheritdoc/>
         public bool Equals(Command? other) =>
             other is not null && Request == other.Request && FirstUnanswered == other.FirstUnanswered
-            && TimeSincePrevious == other.TimeSincePrevious && WallClock == other.WallClock
+            && TimeSincePrevious == other.TimeSincePrevious && WallClock == other.WallClock && Timer == other.Timer
             && Key == other.Key && Bytes.Span.SequenceEqual(other.Bytes.Span);
 
         /// <inheritdoc/>

@@ -19,6 +19,10 @@ internal interface IStateMachine<TState, TCommand, TResult>
 
     (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context);
 
+    /// <summary>Returns the serialized command of the next timer of a clock; null if none is due, or its command cannot be used.</summary>
+    /// <param name="expected">The command in the entry.</param>
+    ReadOnlyMemory<byte>? FindDueTimer(TState state, TimerKind clock, ApplyContext context, ReadOnlyMemory<byte> expected) => null;
+
     TState UpgradeState(TState state, int featureLevel) => state;
 
     TState ApplyRestore(TState state, bool isClone, ApplyContext context) => state;

@@ -95,6 +95,7 @@ internal static class ReplicatedState
         AdvanceClocks(builder, entry.Payload);
         return entry.Payload switch
         {
+            Payload.Command { Timer: not TimerKind.None } timer => FireTimer(stateMachine, builder, timer),
             Payload.Command command =>
                 ApplyOnce(stateMachine, builder, command.Request, command.FirstUnanswered, command.Key, command.Bytes),
             Payload.OpenSession openSession => OpenSession(builder, openSession),
@@ -205,6 +206,20 @@ internal static class ReplicatedState
     {
         builder.ClaimStream(claim);
         return None;
+    }
+
+    /// <summary>Applies the timer that is due at this entry. Commands since the leader's search may have cancelled or changed it.</summary>
+    /// <remarks>
+    /// To skip each entry whose command is not the expected one would starve a timer whose command changes with every other command.
+    /// </remarks>
+    private static Option<RequestOutcome<TResult>> FireTimer<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command entry)
+    {
+        if (builder.FeatureLevel < stateMachine.MinFeatureLevel) stateMachine.RequireFeatureLevel(builder.FeatureLevel);
+        if (stateMachine.FindDueTimer(builder.State, entry.Timer, builder.Context, entry.Bytes) is not { } command) return None;
+
+        builder.LastTimerCommand = command;
+        return ApplyCommand(stateMachine, builder, command);
     }
 
     private static Option<RequestOutcome<TResult>> ApplyOnce<TState, TCommand, TResult>(

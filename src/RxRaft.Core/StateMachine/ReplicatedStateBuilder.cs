@@ -60,6 +60,9 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     /// <summary>The last entry whose command the state machine has applied without an exception. It is not part of the state.</summary>
     internal LogIndex LastCommand { get; set; }
 
+    /// <summary>The command of the last timer that has fired. It is not part of the state.</summary>
+    internal ReadOnlyMemory<byte> LastTimerCommand { get; set; }
+
     /// <summary>The answer to the last <see cref="Payload.ClaimStream"/>. It is not part of the state.</summary>
     internal RequestOutcome<long> LastClaim { get; private set; } = new RequestOutcome<long>.Unknown();
 

@@ -148,13 +148,14 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     public virtual TState ApplyRestore(TState state, bool isClone, ApplyContext context) => state;
 
     /// <summary>Returns the command that is due next, and when. By default null: there is no timer.</summary>
-    /// <param name="state">The leader's latest state. The result must depend on nothing else.</param>
+    /// <param name="state">The result must depend on nothing else.</param>
     /// <remarks>
     /// <para>
-    /// The leader proposes the command when it is due, and never earlier. It may be applied late or twice, also after a command that has
-    /// made it needless, so <see cref="Apply"/> must check what is due. After it, this method must return a later timer or null: otherwise
-    /// the leader backs off, and raises <see cref="AlarmKind.TimerStuck"/>. Timers that fell due without a leader fire in their order. A
-    /// timer that keeps setting itself to "now" is slowed to one command a second, and raises that alarm too.
+    /// When a timer is due, the leader appends an entry. There every node calls this method, and applies the command if it is still due.
+    /// So it must be deterministic, like <see cref="Apply"/>, also among equal deadlines, and a change needs a new feature level. After the
+    /// command, it must return a later timer or null: otherwise the leader backs off, and raises <see cref="AlarmKind.TimerStuck"/>. Timers
+    /// that fell due without a leader fire in their order. A timer that keeps setting itself to "now" is slowed to one command a second,
+    /// and raises that alarm too.
     /// </para>
     /// <para>
     /// Runs on the thread that applies commands, after each batch of them, so it must be quick: take the first item of a sorted collection.
@@ -204,6 +205,10 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
         using var culture = InvariantScope.Enter();
         return GetNextTimer(state);
     }
+
+    ReadOnlyMemory<byte>? IStateMachine<TState, ICommand<TState>, RaftResult>.FindDueTimer(
+        TState state, TimerKind clock, ApplyContext context, ReadOnlyMemory<byte> expected) =>
+        DueTimerCommand.Find(this, state, clock, context, expected);
 
     CommandLevels IStateMachine<TState>.GetLevels(ICommand<TState> command, ReadOnlySpan<byte> bytes) => GetLevels(command, bytes);
 

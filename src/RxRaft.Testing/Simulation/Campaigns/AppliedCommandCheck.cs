@@ -23,8 +23,6 @@ internal sealed class AppliedCommandCheck<TState>(RaftStateMachine<TState> state
 
     internal override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
-        if (context.IsLookahead) AddTimer(command);      // a leader tries each one before it appends it
-
         var result = base.Apply(state, command, context);
         if (context.IsLookahead) return result;
 
@@ -33,6 +31,15 @@ internal sealed class AppliedCommandCheck<TState>(RaftStateMachine<TState> state
         results.TryAdd(context.Index, result.Result.Value);
         contexts.TryAdd(context.Index, context);
         return result;
+    }
+
+    /// <remarks>The command of each timer that fires comes from here.</remarks>
+    public override RaftTimer<TState>? GetNextTimer(TState state)
+    {
+        var next = base.GetNextTimer(state);
+        if (next?.AtElapsedTime is var (_, afterDuration)) AddTimer(afterDuration);
+        if (next?.AtWallClock is var (_, atDate)) AddTimer(atDate);
+        return next;
     }
 
     /// <summary>Checks a history against the order of the log.</summary>

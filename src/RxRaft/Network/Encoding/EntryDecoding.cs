@@ -44,6 +44,8 @@ internal static class EntryDecoding
     /// <param name="previous">The run before the entry; the default value if there is none.</param>
     private static LogEntry ReadEntry(this ByteReader bytes, LogIndex index, EntryRun previous)
     {
+        if (bytes.ReadCondition() is { } addCondition) return bytes.ReadConditionalEntry(index, addCondition);
+
         var kind = (EntryKind)bytes.ReadByte();
         if (kind is not (EntryKind.NextCommand or EntryKind.NextKeyedCommand))
         {
@@ -56,6 +58,13 @@ internal static class EntryDecoding
         var key = bytes.ReadKeyOf(kind);
         var request = PackedCommands.GetRequest(first, previous.Count - 1);
         return new(new(previous.First.Term, index), new Payload.Command(request, first.FirstUnanswered, bytes.CopyBlock()) { Key = key });
+    }
+
+    private static LogEntry ReadConditionalEntry(this ByteReader bytes, LogIndex index, Func<Payload.Command, Payload.Command> addCondition)
+    {
+        var kind = (EntryKind)bytes.ReadByte();
+        var command = bytes.ReadPayload(kind) as Payload.Command ?? throw bytes.CreateException($"a condition before a {kind}");
+        return new(new(new Term(bytes.ReadVarint()), index), addCondition(command));
     }
 
     /// <summary>Reads the next entries as long as they can be packed behind a command; null if none can.</summary>

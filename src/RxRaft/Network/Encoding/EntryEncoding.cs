@@ -36,6 +36,7 @@ internal static class EntryEncoding
         }
 
         var current = new CommandHeader(term, first.Request, first.FirstUnanswered);
+        if (buffer.TryWriteCondition(first)) previous = null;       // only a whole command can follow a condition
         if (current == previous?.AdvanceSequence(1) && !HasTimes(first)) buffer.WriteNextCommand(first.Key, first.Bytes.Span);
         else buffer.WriteEntry(term, payload);
         if (packed is null) return current;

@@ -19,4 +19,10 @@ internal enum EntryKind : byte
 
     /// <summary>The same with an idempotency key.</summary>
     NextKeyedCommand = 11,
+
+    /// <summary>Precedes a command with <see cref="TimerKind.ElapsedTime"/>. From library level 2.</summary>
+    ElapsedTimer = 20,
+
+    /// <summary>Precedes a command with <see cref="TimerKind.WallClock"/>. From library level 2.</summary>
+    WallClockTimer = 21,
 }

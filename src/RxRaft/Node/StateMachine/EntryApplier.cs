@@ -178,7 +178,7 @@ internal sealed class EntryApplier<TState>(
         progress.ElapsedTime = replicatedState.ElapsedTime;
         AppliedCommand<RaftResult>? command = null;
         if (replicatedState.LastCommand == replicatedState.LastApplied && outcome.Case is RequestOutcome<RaftResult>.Applied(var result))
-            command = new(index, run.GetCommandBytes(offset), result, replicatedState.Context.WallClock.UtcTicks);
+            command = new(index, GetAppliedBytes(run, offset), result, replicatedState.Context.WallClock.UtcTicks);
         feed?.OnApplied(command, new(run.First.Term, index), State, isConfiguration: run.First.Payload is Payload.Configure);
         states.OnNext((index, State));
         if (requests.Count > 0) AnswerRequest(run, offset, outcome);        // followers usually have no waiting clients
@@ -195,7 +195,7 @@ internal sealed class EntryApplier<TState>(
             var outcome = offset == 0
                 ? stateMachine.Apply(replicatedState, run.First)
                 : stateMachine.ApplyPacked(replicatedState, run.First.Term, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);
-            if (outcome.Case is RequestOutcome<RaftResult>.Failed { Exception: { } exception }) ReportFailure(run[offset], exception);
+            if (outcome.Case is RequestOutcome<RaftResult>.Failed { Exception: { } exception }) ReportFailure(run, offset, exception);
             return outcome;
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
@@ -205,10 +205,19 @@ internal sealed class EntryApplier<TState>(
         }
     }
 
-    private void ReportFailure(LogEntry entry, Exception exception)
+    /// <summary>Returns the command that was just applied. That of a timer can differ from the one in its entry.</summary>
+    private ReadOnlyMemory<byte> GetAppliedBytes(EntryRun run, int offset) =>
+        offset == 0 && run.First.Payload is Payload.Command { Timer: not TimerKind.None }
+            ? replicatedState.LastTimerCommand
+            : run.GetCommandBytes(offset);
+
+    private void ReportFailure(EntryRun run, int offset, Exception exception)
     {
-        earlyUse.OnFailure(exception, State, ((Payload.Command)entry.Payload).Bytes, replicatedState.Context);
+        var command = (Payload.Command)run[offset].Payload with { Bytes = GetAppliedBytes(run, offset) };
+        earlyUse.OnFailure(exception, State, command.Bytes, replicatedState.Context);
         if (failureLimit.Count(clock.Now) is not { } omittedCount) return;
+
+        var entry = run[offset] with { Payload = command };
         failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(entry, exception, omittedCount));
     }
 

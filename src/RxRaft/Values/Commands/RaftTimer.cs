@@ -23,6 +23,14 @@ public readonly record struct RaftTimer<TState>
 
     internal bool IsEmpty => AtElapsedTime is null && AtWallClock is null;
 
+    /// <summary>Returns the command that waits for a clock, if its time has come; otherwise null.</summary>
+    internal ICommand<TState>? FindDue(TimerKind clock, ApplyContext context)
+    {
+        if (clock == TimerKind.WallClock) return AtWallClock?.Time <= context.WallClock ? AtWallClock.Value.Command : null;
+
+        return AtElapsedTime?.ElapsedTime <= context.ElapsedTime ? AtElapsedTime.Value.Command : null;
+    }
+
     /// <summary>Combines the next timers of two queues: the earlier one, or this one if they are due together.</summary>
     /// <remarks>An elapsed time cannot be compared with a wall-clock time, so one timer of each kind is kept.</remarks>
     internal RaftTimer<TState> Or(RaftTimer<TState> other) => new()

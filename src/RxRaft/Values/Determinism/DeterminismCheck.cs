@@ -112,10 +112,39 @@ internal sealed class DeterminismCheck<TState>(
             return $"gives a different {orderedPath} when hash collections enumerate in another order, as they do in another process. "
                 + "Sort their items, or use a sorted collection; for strings, with StringComparer.Ordinal";
 
+        if (context.LibraryLevel >= LibraryLevels.Conditions && TimerDependsOnOrder(execution.After))
+            return "makes a state whose next timer differs when hash collections enumerate in another order, as they do in another "
+                + "process. Let GetNextTimer order equal deadlines by an id; for strings, with StringComparer.Ordinal";
+
         var restored = Restore(execution.Before).Copy;
         return FindStorageProblem(execution.After) is { } problem
             ? $"makes a state that no snapshot can have: {problem}"
             : RepeatOnAnotherMachine(execution, restored, command, context);
+    }
+
+    /// <summary>Every node asks for the timer that it fires. Among equal deadlines, <c>MinBy</c> takes the first that it meets.</summary>
+    private bool TimerDependsOnOrder(TState state)
+    {
+        if (FindTimer(state) is not { } timer) return false;
+
+        var rewriter = CreateRewriter(HashOrder.ReversedExceptInComparisons);
+        var reordered = rewriter.Rewrite(state);
+        if (!rewriter.HasChanges) return false;
+
+        var other = CreateRewriter(HashOrder.Original).Rewrite(FindTimer(reordered));
+        return ValueDigest.Compute(timer) != ValueDigest.Compute(other);
+    }
+
+    private object? FindTimer(TState state)
+    {
+        try
+        {
+            return stateMachine.GetNextTimer(state) is { } timer ? (timer.AtElapsedTime, timer.AtWallClock) : null;
+        }
+        catch (Exception failure) when (!LocalFailures.IsLocal(failure))
+        {
+            return null;        // it has an alarm of its own
+        }
     }
 
     private string? FindStorageProblem(TState state) =>

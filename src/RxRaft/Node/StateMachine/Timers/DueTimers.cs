@@ -94,7 +94,8 @@ internal sealed class DueTimers<TState>(IStateMachine<TState> stateMachine, Clie
         for (var timer = first; timer is not null; timer = SelectDue(next, context, allowsWallClock, now))
         {
             var (clock, backoff, serialized) = (timer.Clock, timer.Clock.Backoff, timer.Bytes);
-            batch.Add(new(new Payload.Command(requests.Ids.Next(MachineNumber), FirstUnanswered: 0, serialized)));
+            var kind = context.LibraryLevel >= LibraryLevels.Conditions ? clock.Kind : TimerKind.None;
+            batch.Add(new(new Payload.Command(requests.Ids.Next(MachineNumber), FirstUnanswered: 0, serialized) { Timer = kind }));
             bytes += serialized.Length;
             isTurnOfWallClock = clock == elapsedClock;
 

@@ -4,6 +4,8 @@ namespace RxRaft;
 /// <param name="isWallClock">True for the wall-clock timers, false for those at an elapsed time.</param>
 internal sealed class TimerClock(bool isWallClock)
 {
+    public TimerKind Kind => isWallClock ? TimerKind.WallClock : TimerKind.ElapsedTime;
+
     public TimerBackoff Backoff { get; } = new();
 
     public TimerLoop Loop { get; set; }
