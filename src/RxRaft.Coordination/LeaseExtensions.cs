@@ -121,7 +121,7 @@ public static class LeaseExtensions
                 LeaseConnection.Create(monitor.RenewAtLeaderAsync, client.ProposeInternalAsync, machine, process.LeaseScheduler);
             var options = Options;
             var leases = options with { ClockDriftBound = Math.Max(options.ClockDriftBound, nodeBound) };
-            return CreateKeeper(connection, process.CreateId(), process, leases);
+            return CreateKeeper(connection with { GetCluster = () => monitor.Cluster }, process.CreateId(), process, leases);
         }
 
         private LeaseKeeper CreateKeeper(LeaseConnection connection, Guid holder, RaftProcess process, LeaseOptions leases) =>

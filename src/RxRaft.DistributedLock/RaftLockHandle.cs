@@ -30,6 +30,7 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     /// This guarantee holds while clock rates differ by at most the drift bound. After a process pause, a timer cancels the token at once.
     /// Reading this property checks the clock without waiting for that timer. Disposing does not cancel the token. Callbacks run on their
     /// own thread. A blocking callback delays the other callbacks of this token. It delays other locks only if 256 block at once.
+    /// A command that is proposed with this token, or with one that is linked to it, is applied only while the lock is held.
     /// </remarks>
     public CancellationToken HandleLostToken
     {

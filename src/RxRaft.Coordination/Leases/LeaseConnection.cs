@@ -11,10 +11,17 @@ internal sealed record LeaseConnection(
     Func<LeaseCommand.Renew, CancellationToken, IObservable<LeaseResult?>> RenewInMemory,
     Func<LeaseCommand, CancellationToken, IObservable<LeaseResult>> Propose)
 {
+    /// <summary>The name of the state machine in the protocol.</summary>
+    public string Machine { get; init; } = "";
+
+    /// <summary>Returns the cluster to which these ways lead at the moment.</summary>
+    public Func<ClusterIdentity> GetCluster { get; init; } = static () => ClusterIdentity.None;
+
     public static LeaseConnection ForRemote<TState>(IRaftClient<TState> client, LeaseStateMachine<TState> machine, IScheduler scheduler)
     {
         var channel = RemoteStateChannel<TState>.Find(client)!;
-        return Create(RenewInMemoryAsync, client.ProposeAsync, machine, scheduler);
+        var connection = Create(RenewInMemoryAsync, client.ProposeAsync, machine, scheduler);
+        return connection with { GetCluster = () => channel.Sender.Pool.State.Cluster.Own };
 
         async Task<LeaseResult?> RenewInMemoryAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken)
         {
@@ -28,5 +35,8 @@ internal sealed record LeaseConnection(
         Func<ICommand<TState, LeaseResult>, CancellationToken, Task<LeaseResult>> propose, LeaseStateMachine<TState> machine,
         IScheduler scheduler) => new(
         (renew, cancellationToken) => RequestRetries.Request(() => renewInMemory(renew, cancellationToken), scheduler),
-        (command, cancellationToken) => RequestRetries.Request(() => propose(machine.Wrap(command), cancellationToken), scheduler));
+        (command, cancellationToken) => RequestRetries.Request(() => propose(machine.Wrap(command), cancellationToken), scheduler))
+        {
+            Machine = machine.ProtocolName,
+        };
 }

@@ -25,6 +25,7 @@ public sealed class LeaseHandle : IDisposable
     /// <remarks>
     /// Reading this property checks the clock, because after a process pause the caller may run before the timer does. Callbacks run on
     /// their own thread. A blocking callback delays the other callbacks of this token. It delays other claims only if 256 block at once.
+    /// Once the claim is held, a command with this token is applied only while it lasts, except in a state machine that has leases itself.
     /// </remarks>
     public CancellationToken Lost
     {
@@ -39,7 +40,7 @@ public sealed class LeaseHandle : IDisposable
     /// <remarks>A cleanup should wait for the cluster no longer than this.</remarks>
     public TimeSpan RemainingTime => keeper.Schedule.GetRemainingTime(Id.Number, keeper.Now);
 
-    internal CancellationTokenSource LostSource { get; } = new();
+    internal LeaseTokenSource LostSource { get; } = new(lease: null);
 
     /// <summary>The id of its lease, once that is open.</summary>
     internal LeaseId Lease { get; set; }

@@ -128,6 +128,10 @@ public sealed class LeaseKeeper : IDisposable
         }
     });
 
+    /// <summary>Returns what makes a command depend on something that the state machine has granted.</summary>
+    /// <param name="resource">As <c>HoldsLease</c> of the state machine reads it.</param>
+    internal HeldLease CreateHeldLease(string resource, long token) => new(new(connection.Machine, resource, token), connection.GetCluster);
+
     internal void Remove(LeaseHandle handle)
     {
         Step(new LeaseInput.Removed(handle.Id.Number));
@@ -189,6 +193,7 @@ public sealed class LeaseKeeper : IDisposable
         if (!handles.TryGetValue(claim, out var handle)) return;
 
         if (handle.Resource is { } resource) handle.Tracking = Track?.Invoke(resource);
+        if (token > 0) handle.LostSource.Lease = CreateHeldLease($"{handle.Id}", token);
         handle.OnHeld(token);
     }
 

@@ -23,6 +23,9 @@ internal sealed class LeaseMonitor<TState>(LeaseStateMachine<TState> machine, IS
     private Task[] proposals = [];
     private TimeSpan lastCheck;
 
+    /// <summary>None until the node has started.</summary>
+    public ClusterIdentity Cluster => node?.State.Configuration.Metadata.Identity ?? ClusterIdentity.None;
+
     /// <summary>Gets an earlier state, and the leases that have expired since then. It may block, but must not throw.</summary>
     public Action<TState, List<LeaseId>> OnExpired { get; init; } = (_, _) => { };
 

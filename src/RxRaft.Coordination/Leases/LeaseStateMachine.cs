@@ -19,6 +19,8 @@ public abstract class LeaseStateMachine<TState>(JsonSerializerOptions? options =
     internal sealed override CommandAdmission<TState> Admit => (command, client) =>
         IsAllowed(command, client.Owns) ? Right(command) : client.RefuseForeignLease();
 
+    internal sealed override bool GrantsLeases => true;
+
     /// <summary>Returns the leases of a state.</summary>
     public abstract LeaseTable GetLeases(TState state);
 
@@ -39,6 +41,9 @@ public abstract class LeaseStateMachine<TState>(JsonSerializerOptions? options =
     /// <remarks>Runs at the leader, on any thread. If it throws, the warning has the exception instead of the names.</remarks>
     public virtual IEnumerable<string> DescribeResources(TState state, LeaseId lease, IEnumerable<LeaseId> claims) =>
         claims.Select(claim => $"claim {claim}");
+
+    internal override bool HoldsLease(TState state, Fence fence) =>
+        LeaseId.TryParse(fence.Resource, out var claim) && GetLeases(state).IsHeld(claim, fence.Token);
 
     /// <remarks>This also creates the monitor, before its node starts.</remarks>
     string? IHostedStateMachine.FindMissingService(IServiceProvider services) =>

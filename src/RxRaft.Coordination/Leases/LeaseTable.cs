@@ -185,6 +185,10 @@ public sealed record LeaseTable
             table.Set(lease.Key, lease.Value with { IsRevoked = true, Deadline = context.ElapsedTime + lease.Value.Lifetime }));
     }
 
+    /// <summary>Returns whether a claim has got a token, and neither the claim nor its lease has ended or is revoked.</summary>
+    internal bool IsHeld(LeaseId claim, long token) => Claims.GetValueOrDefault(claim) is { Claim.IsRevoked: false } entry
+        && entry.Claim.Token >= token && IsOpen(claim with { Number = entry.Lease });
+
     /// <summary>Issues a token that the holder of a lease must show from now on, although no claim tells it of that token.</summary>
     internal LeaseTable Notify(LeaseId lease) => this with
     {

@@ -147,7 +147,11 @@ internal sealed class WorkerRunner
         var (member, work) = (State.Members[key.Member], works[key.Work]);
         var name = member.Partitions == 1 ? $"'{member.Key.Group}'" : $"partition {key.Partition} in the group '{member.Key.Group}'";
         var log = services.CreateExecutionLog(member.Key.Group, name, "the cluster has assigned it here");
-        var runLease = new ExecutionLease(() => !held.Lost.IsCancellationRequested, held.LostSource.Token);
+        var resource = PartitionFence.GetResource(member.Key.Group, key.Partition);
+        var runLease = new ExecutionLease(() => !held.Lost.IsCancellationRequested, held.LostSource.Token)
+        {
+            ForCommands = services.Leases.CreateHeldLease(resource, (long)supervisor.Token),
+        };
         var run = runs[key] = new(supervisor, (context, stop) => work.Run(new(key.Partition, context), stop), runLease, log);
 
         // The work may block for ever, so it must not take the threads that its cancellation needs.

@@ -87,6 +87,8 @@ internal sealed class WorkerStateMachine(WorkerLimits limits) : LeaseStateMachin
     public static (WorkerTable State, LeaseResult Result) ApplyToLeases(WorkerTable state, LeaseCommand command, ApplyContext context) =>
         Edit(state, context, editor => ApplyToLeases(editor, command));
 
+    internal override bool HoldsLease(WorkerTable state, Fence fence) => PartitionFence.IsHeld(state, fence);
+
     private static (WorkerTable, TResult) Edit<TResult>(WorkerTable state, ApplyContext context, Func<WorkerEditor, TResult> change)
     {
         var editor = new WorkerEditor(state with { Leases = state.Leases.Advance(context) }, context);

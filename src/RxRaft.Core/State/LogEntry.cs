@@ -25,7 +25,7 @@ public sealed record LogEntry(LogPosition Position, Payload Payload)
 
     /// <summary>Returns the <see cref="Size"/> of an entry with this payload.</summary>
     internal static int SizeOf(Payload payload) =>
-        Overhead + (payload is Payload.Command command ? SizeOfCommand(command) : payload.Size);
+        Overhead + (payload is Payload.Command command ? SizeOfCommand(command) + command.FenceSize : payload.Size);
 
     private static int SizeOfCommand(Payload.Command command) =>
         command.Bytes.Length + (command.Key is not null ? KeyOverhead : command.TimeSincePrevious != TimeSpan.Zero ? 10 : 0);

@@ -12,7 +12,7 @@ public closed record Payload
     /// <summary>The approximate size in bytes.</summary>
     public int Size => this switch
     {
-        Command command => command.Bytes.Length,
+        Command command => command.Bytes.Length + command.FenceSize,
         Noop or CheckState or OpenSession => 0,
         ClockTick => sizeof(long),
         ClaimStream claim => 2 * sizeof(long) + Encoding.UTF8.GetByteCount(claim.Name),
@@ -68,10 +68,17 @@ public closed record Payload
         [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
         internal TimerKind Timer { get; init; }
 
+        /// <summary>The leases that must hold at this entry; null if there is none. The array must not change.</summary>
+        [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        internal Fence[]? Fences { get; init; }
+
+        internal int FenceSize => Fences is null ? 0 : Fence.GetSize(Fences);
+
         /// <inheritdoc/>
         public bool Equals(Command? other) =>
             other is not null && Request == other.Request && FirstUnanswered == other.FirstUnanswered
-            && TimeSincePrevious == other.TimeSincePrevious && WallClock == other.WallClock && Timer == other.Timer
+            && TimeSincePrevious == other.TimeSincePrevious && WallClock == other.WallClock
+            && Timer == other.Timer && Fences.AsSpan().SequenceEqual(other.Fences)
             && Key == other.Key && Bytes.Span.SequenceEqual(other.Bytes.Span);
 
         /// <inheritdoc/>

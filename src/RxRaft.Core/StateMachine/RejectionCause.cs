@@ -115,4 +115,10 @@ public enum RejectionCause
 
     /// <summary>The remote client lacks the permission for this state machine, or has tried to act for another holder of a lease.</summary>
     NotAllowed = 80,
+
+    /// <summary>
+    /// The command comes from leader work, a partition, a job or a singleton service whose lease has ended, or has the token of a lock
+    /// that was lost or released. No attempt of it has had an effect. Stop that work: another process may be doing it.
+    /// </summary>
+    LeaseEnded = 90,
 }

@@ -43,6 +43,9 @@ internal static class ReplicatedState
 {
     private const int MaxMessageLength = 1_000;
 
+    private const string LeaseEndedReason =
+        "the command has had no effect, because the lease of its work or lock has ended: stop that work, which another process may be doing";
+
     /// <summary>Creates the state before the first entry.</summary>
     public static ReplicatedState<TState, TResult> CreateInitial<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine) =>
@@ -85,9 +88,11 @@ internal static class ReplicatedState
 
     /// <summary>Applies the next entry and changes the builder.</summary>
     /// <returns>The outcome for the client if the entry is a command.</returns>
+    /// <param name="hasLostLease">Whether a state machine has ended a lease that the entry needs. That of a leader is checked here.</param>
     /// <exception cref="InvariantViolationException">The entry is not the next one.</exception>
     public static Option<RequestOutcome<TResult>> Apply<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, LogEntry entry)
+        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, LogEntry entry,
+        bool hasLostLease = false)
     {
         Require(entry.Index == builder.LastApplied.Next, "entries are applied in order, each once (§3.5)");
 
@@ -96,8 +101,9 @@ internal static class ReplicatedState
         return entry.Payload switch
         {
             Payload.Command { Timer: not TimerKind.None } timer => FireTimer(stateMachine, builder, timer),
-            Payload.Command command =>
-                ApplyOnce(stateMachine, builder, command.Request, command.FirstUnanswered, command.Key, command.Bytes),
+            Payload.Command command => ApplyOnce(
+                stateMachine, builder, command.Request, command.FirstUnanswered, command.Key, command.Bytes,
+                isFenced: hasLostLease || IsFromOtherTerm(command, entry.Term)),
             Payload.OpenSession openSession => OpenSession(builder, openSession),
             Payload.ClaimStream claim => ClaimStream(builder, claim),
             Payload.Configure configure => ApplyMetadata(stateMachine, builder, configure.Configuration.Metadata),
@@ -113,7 +119,7 @@ internal static class ReplicatedState
         (builder.LastApplied, builder.Term) = (builder.LastApplied.Next, term);
         builder.AdvanceClock(TimeSpan.Zero);
         var request = PackedCommands.GetRequest(first, number);
-        return ApplyOnce(stateMachine, builder, request, first.FirstUnanswered, packed.GetKey(number), packed[number]);
+        return ApplyOnce(stateMachine, builder, request, first.FirstUnanswered, packed.GetKey(number), packed[number], isFenced: false);
     }
 
     /// <summary>Passes the next entries, which are for another state machine. All state machines of a log share its clocks.</summary>
@@ -222,9 +228,16 @@ internal static class ReplicatedState
         return ApplyCommand(stateMachine, builder, command);
     }
 
+    private static bool IsFromOtherTerm(Payload.Command command, Term term)
+    {
+        foreach (var fence in command.Fences.AsSpan())
+            if (fence.IsOfOtherTerm(term)) return true;
+        return false;
+    }
+
     private static Option<RequestOutcome<TResult>> ApplyOnce<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
-        RequestId request, ulong firstUnanswered, IdempotencyKey? key, ReadOnlyMemory<byte> command)
+        RequestId request, ulong firstUnanswered, IdempotencyKey? key, ReadOnlyMemory<byte> command, bool isFenced)
     {
         var (id, sequence) = request;
         ActiveSession<TResult>? session = null;
@@ -236,6 +249,14 @@ internal static class ReplicatedState
 
             // Not final, because the network may have delivered another copy of this attempt, which arrives in the right order.
             if (session.IsEarly(sequence)) return new RequestOutcome<TResult>.Unknown();
+        }
+
+        // A known key still gets its result. The session keeps the rejection, so that it is final. The key stays free for the next holder.
+        if (isFenced && (key is null || builder.Keys.Find(key.Value.Hash) is null))
+        {
+            var rejection = new RequestOutcome<TResult>.Rejected(RejectionCause.LeaseEnded, LeaseEndedReason);
+            session?.Add(builder.LastApplied, sequence, firstUnanswered, rejection);
+            return rejection;
         }
 
         // Not final: the client may only have known an old time. It learns the current one from this entry.

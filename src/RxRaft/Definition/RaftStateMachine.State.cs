@@ -73,6 +73,9 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// <summary>The state machine of the application, without the checks and simulated faults around it.</summary>
     internal virtual RaftStateMachine<TState> Unwrapped => this;
 
+    /// <inheritdoc cref="IStateMachine{TState}.GrantsLeases"/>
+    internal virtual bool GrantsLeases => false;
+
     internal sealed override Type ApplicationType => Unwrapped.GetType();
 
     Type IStateMachine<TState>.ApplicationType => ApplicationType;
@@ -214,6 +217,10 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     bool IStateMachine<TState>.IsEssential(ICommand<TState> command) => IsEssential(command);
 
+    bool IStateMachine<TState>.GrantsLeases => Unwrapped.GrantsLeases;
+
+    bool IStateMachine<TState>.HoldsLease(TState state, Fence fence) => Unwrapped.HoldsLease(state, fence);
+
     ISerializer<T>? ISerializerSource.CreateSerializer<T>() => CreateSerializer<T>();
 
     /// <summary>Applies a command whose type of result is not known, as a node does.</summary>
@@ -239,6 +246,9 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     /// <inheritdoc cref="IStateMachine{TState}.IsEssential"/>
     internal bool IsEssential(ICommand<TState> command) => commands[command.GetType()].FreesMemory || FreesMemory(command);
+
+    /// <inheritdoc cref="IStateMachine{TState}.HoldsLease"/>
+    internal virtual bool HoldsLease(TState state, Fence fence) => false;
 
     internal sealed override T Accept<T>(IStateMachineVisitor<T> visitor) => visitor.Visit(this);
 

@@ -59,10 +59,10 @@ internal sealed class ClientRequests : IRequestChannel
     public CancellationToken Closed => closed.Token;
 
     /// <summary>Submits one attempt of a command of a caller in this process. The command gets the outcome.</summary>
-    public void Propose<TResult>(ClientCommand<TResult> command, ReadOnlyMemory<byte> bytes, IdempotencyKey? key)
+    public void Propose<TResult>(ClientCommand<TResult> command, ReadOnlyMemory<byte> bytes, IdempotencyKey? key, Fence[]? fences)
     {
         command.BeginWait(Pending, threads);
-        EndIfRefusedOrCancelled(command, isQueued: Queue.TryAdd(command, bytes, key, Pending));
+        EndIfRefusedOrCancelled(command, isQueued: Queue.TryAdd(command, bytes, key, Pending, fences));
         ProcessQueue();
     }
 

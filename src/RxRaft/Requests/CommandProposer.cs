@@ -45,6 +45,8 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
         {
             requests.ThrowIfClosed(command.CancellationToken);
             command.Prepared = channel.Prepare(value, idempotencyKey);
+            if (channel.UsesFences && LeaseScope.FindLeases(command.CancellationToken) is { } leases)
+                command.Prepared = command.Prepared with { Leases = leases };
             command.Deadline = requests.CreateDeadline();
             Attempt(command);
         }
@@ -157,7 +159,8 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
 
         public override void OnFailure(Exception failure)
         {
-            if (MayBeApplied && failure is RaftRequestException { Rejection: { } rejected })
+            // The session has stored a rejection for a lease, so that excludes all attempts.
+            if (MayBeApplied && failure is RaftRequestException { Rejection: { Cause: not RejectionCause.LeaseEnded } rejected })
                 failure = RaftRequestException.ForRejectedRetry(rejected);
             LeaveSession();
             completion.SetFailure(failure);

@@ -16,6 +16,9 @@ internal interface ICommandChannel<in TCommand, TResult>
     /// <summary>A monotonic clock that is cheap enough to be read for each command. It may be seconds behind.</summary>
     MonotonicTime CoarseTime { get; }
 
+    /// <summary>Whether its commands depend on the leases of their callers. Those of RxRaft's own machinery do not.</summary>
+    bool UsesFences { get; }
+
     /// <summary>Serializes a command.</summary>
     /// <param name="command">The caller's command.</param>
     /// <param name="idempotencyKey">Null if the caller gave none.</param>

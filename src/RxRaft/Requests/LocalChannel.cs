@@ -19,6 +19,8 @@ internal sealed class LocalChannel<TState>(
     /// <remarks>The time of the last step.</remarks>
     public MonotonicTime CoarseTime => node.State.Now;
 
+    public bool UsesFences { get; } = requests != requests.Internal && !stateMachine.GrantsLeases;
+
     public PreparedCommand Prepare(ICommand<TState> command, string? idempotencyKey)
     {
         var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue)
@@ -54,7 +56,7 @@ internal sealed class LocalChannel<TState>(
         IdempotencyKey? key = command.Prepared.Key is var (text, callStart)
             ? PreparedCommand.CreateKey(text, node.State.Options, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)
             : null;
-        requests.Propose(command, command.Prepared.GetBytes(node.State), key);
+        requests.Propose(command, command.Prepared.GetBytes(node.State), key, command.Prepared.GetFences(node.State));
     }
 
     /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>

@@ -16,6 +16,9 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>Null if the caller gave none.</summary>
     public CommandKey? Key { get; init; }
 
+    /// <summary>The leases that must hold when it is applied; null if there are none.</summary>
+    public HeldLease[]? Leases { get; init; }
+
     /// <summary>Whether it passes the <see cref="ShortageGate{TResult}"/>. Only a node sets this, never a remote client.</summary>
     public bool IsEssential { get; init; }
 
@@ -76,9 +79,13 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>Returns the bytes for the log, unless <see cref="FindLevelProblem"/> finds one.</summary>
     public ReadOnlyMemory<byte> GetBytes(NodeState state) => NeedsLevel1Bytes(state) ? Level1Bytes : Bytes;
 
+    /// <summary>Returns the fences for the log; null if there are none. The nodes of library level 1 could not read them.</summary>
+    public Fence[]? GetFences(NodeState state) =>
+        Leases is null || IsAtLevel1(state) ? null : HeldLease.GetFences(Leases, state.Configuration.Metadata.Identity);
+
     /// <summary>Returns whether the command is refused or changed at the known levels. A node that has just started knows none.</summary>
     public bool NeedsCurrentLevels(NodeState state, string machineName) =>
-        NeedsLevel1Bytes(state) || FindLevelProblem(state, machineName) is not null;
+        (Leases is not null && IsAtLevel1(state)) || NeedsLevel1Bytes(state) || FindLevelProblem(state, machineName) is not null;
 
     /// <summary>Says why the cluster cannot take the command at its committed levels; null if it can.</summary>
     public string? FindLevelProblem(NodeState state, string machineName) =>

@@ -55,8 +55,10 @@ internal sealed class RequestQueue(Limits? limits = null)
     /// <param name="bytes">Its bytes, usually from <see cref="Store"/>.</param>
     /// <param name="key">Null if the command has none.</param>
     /// <param name="pending">Gets the command.</param>
+    /// <param name="fences">Null if the command has none. Otherwise it is not packed.</param>
     /// <returns>False if an earlier attempt is still pending. Then nothing was added.</returns>
-    public bool TryAdd<TResult>(ClientCommand<TResult> command, ReadOnlyMemory<byte> bytes, IdempotencyKey? key, PendingRequests pending)
+    public bool TryAdd<TResult>(
+        ClientCommand<TResult> command, ReadOnlyMemory<byte> bytes, IdempotencyKey? key, PendingRequests pending, Fence[]? fences = null)
     {
         // Another thread may continue with the command as soon as it is pending.
         var session = command.Session!;
@@ -68,7 +70,7 @@ internal sealed class RequestQueue(Limits? limits = null)
 
             if (throttle.TryAdmit(request.Session))
             {
-                if (!TryPack(request, key, bytes)) proposals.Add(new(CreatePayload()));
+                if (!TryPack(fences is null ? request : null, key, bytes)) proposals.Add(new(CreatePayload()));
                 return true;
             }
 
@@ -78,7 +80,7 @@ internal sealed class RequestQueue(Limits? limits = null)
         AnswerBusy(request, pending);
         return true;
 
-        Payload.Command CreatePayload() => new(request, session.FirstUnanswered, bytes) { Key = key };
+        Payload.Command CreatePayload() => new(request, session.FirstUnanswered, bytes) { Key = key, Fences = fences };
     }
 
     /// <summary>Adds a proposal whose attempt is already pending.</summary>
@@ -104,7 +106,7 @@ internal sealed class RequestQueue(Limits? limits = null)
     {
         lock (gate)
         {
-            var command = payload as Payload.Command;
+            var command = payload is Payload.Command { Fences: null } packable ? packable : null;
             if (!TryPack(command?.Request, command?.Key, command?.Bytes ?? default)) proposals.Add(new(payload));
         }
     }
@@ -154,7 +156,7 @@ internal sealed class RequestQueue(Limits? limits = null)
         pending.Answer(request, (RequestOutcome)AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxPendingProposals), maxWaitingCommands));
 
     /// <summary>Begins a proposal, and returns whether it is packed behind the previous one. If not, add it to the proposals.</summary>
-    /// <param name="request">Null unless the proposal is a command.</param>
+    /// <param name="request">Null unless the proposal is a command without fences.</param>
     /// <param name="key">Null if it has none.</param>
     /// <param name="command">The serialized command.</param>
     private bool TryPack(RequestId? request, IdempotencyKey? key, ReadOnlyMemory<byte> command)

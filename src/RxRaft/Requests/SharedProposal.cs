@@ -19,6 +19,10 @@ internal sealed class SharedProposal<T>(Func<TimeoutHandler, Task<T>> propose) :
 {
     private readonly Lock gate = new();
     private AsyncSubject<T> outcome = new();
+
+    /// <summary>That of the code that has created the command, or else of a subscriber. <c>Retry</c> subscribes outside that code.</summary>
+    private HeldLease? lease = LeaseScope.CurrentLease;
+
     private bool hasCall, wasSubscribedSinceTimeout;
 
     /// <param name="observer">Must be quick, and must not throw.</param>
@@ -30,6 +34,7 @@ internal sealed class SharedProposal<T>(Func<TimeoutHandler, Task<T>> propose) :
         {
             (current, needsCall) = (outcome, !hasCall);
             hasCall = wasSubscribedSinceTimeout = true;
+            lease ??= LeaseScope.CurrentLease;
         }
 
         var subscription = current.Subscribe(observer);
@@ -41,7 +46,7 @@ internal sealed class SharedProposal<T>(Func<TimeoutHandler, Task<T>> propose) :
     {
         try
         {
-            var result = await propose(OnTimeout).ContinueInline();
+            var result = await StartCall().ContinueInline();
             outcome.OnNext(result);
             outcome.OnCompleted();
         }
@@ -59,6 +64,12 @@ internal sealed class SharedProposal<T>(Func<TimeoutHandler, Task<T>> propose) :
         {
             outcome.OnError(failure);
         }
+    }
+
+    private Task<T> StartCall()
+    {
+        using var scope = lease is null ? null : new LeaseScope(lease);
+        return propose(OnTimeout);
     }
 
     private bool OnTimeout(RaftRequestException timeout)

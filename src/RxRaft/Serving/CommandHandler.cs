@@ -10,6 +10,9 @@ namespace RxRaft;
 /// <summary>Makes single attempts of the commands, sessions and claims of remote clients. Thread-safe.</summary>
 internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, ServedMachine<TState> machine)
 {
+    /// <summary>Every node checks each of them.</summary>
+    private const int MaxLeases = 1_000;
+
     private readonly CommandAdmission<TState>? admit = node.Definition.Admit;
 
     /// <summary>One delegate for all commands.</summary>
@@ -78,6 +81,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
     private static string? FindMalformedField(Command command)
     {
         if (command is { Session: null, Key.Text.Length: > 0 }) return null;
+        if (command.Leases.Count > MaxLeases) return $"the command depends on more than {MaxLeases} leases: link fewer locks to its token";
         if (command.Session is not { Id: > 0 }) return "the command has no session: open one first";
         if (command.FirstUnanswered == 0 || command.FirstUnanswered > command.Sequence || command.Sequence > long.MaxValue)
             return $"sequence is {command.Sequence} and first_unanswered {command.FirstUnanswered}: "
@@ -127,7 +131,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
 
             var prepared = PreparedCommand.Create(node.StateMachine, value, machine.Requests.Queue, source: bytes)
                 .AllowLevel1(node.StateMachine.CommandSerializer, node.State);
-            return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
+            return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel), Leases = ReadLeases(command) };
         }
         catch (Exception failure) when (failure.GetBaseException() is OutOfMemoryException)
         {
@@ -139,6 +143,11 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
                 $"{node.Id} cannot read the command; if it is new, it needs a feature level: {Handshake.SanitizeForLog(failure.Message)}");
         }
     }
+
+    /// <remarks>A client sends only the leases of this cluster.</remarks>
+    private HeldLease[]? ReadLeases(Command command) => command.Leases.Count == 0
+        ? null
+        : [.. command.Leases.Select(one => new HeldLease(new(one.Machine, one.Resource, one.Token), () => new(machine.ClusterIdentity)))];
 
     /// <remarks>A client that still supports a dropped level may send members that this program has deleted. These are skipped.</remarks>
     private ICommand<TState>? Read(ReadOnlyMemory<byte> bytes, ClientVersion client) =>
@@ -198,7 +207,8 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         if (node.Telemetry is { MeasuresProposals: true } telemetry) _ = telemetry.MeasureProposalAttempt(attempt.ObserveAttempt);
         if (node.Shortages.TryEnd(attempt, prepared.IsEssential, command.Key?.Text, machine.Requests)) return;
 
-        var payload = new Payload.Command(request, command.FirstUnanswered, prepared.GetBytes(node.State)) { Key = key };
+        var fences = prepared.GetFences(node.State);
+        var payload = new Payload.Command(request, command.FirstUnanswered, prepared.GetBytes(node.State)) { Key = key, Fences = fences };
         machine.Requests.Enqueue(attempt, payload);
     }
 

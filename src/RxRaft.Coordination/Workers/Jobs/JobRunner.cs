@@ -131,12 +131,13 @@ internal sealed class JobRunner(
         Exception? thrown = null;
 
         // An ownership can last for months, and its token would keep the callbacks of all attempts.
-        var cancellation = new CancellationTokenSource();       // never disposed, because the job may keep its token
+        var cancellation = new LeaseTokenSource(context.Lease.ForCommands);     // never disposed, because the job may keep its token
         var link = stop.Register(() => LostTokens.CancelAndIgnoreFailures(cancellation));
         try
         {
             // What an attempt reports only restarts its progress timeout: it may still fail at its last step.
             run.OnAbort = Abort;
+            using var scope = new LeaseScope(context.Lease.ForCommands);        // what outlives the attempt no longer belongs to the job
             await execute(run, cancellation.Token).ConfigureAwait(false);
         }
         catch (Exception failure)

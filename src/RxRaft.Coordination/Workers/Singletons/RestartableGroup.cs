@@ -31,7 +31,7 @@ internal sealed class RestartableGroup(IServiceProvider provider, string name) :
     private async Task RunAsync(SingletonRegistration service, WorkContext context, CancellationToken stop)
     {
         // A callback of this service may block, and must not delay other work under the same lease.
-        var lost = new CancellationTokenSource();
+        var lost = new LeaseTokenSource(context.Lease.ForCommands);
         using var link = context.Lease.Lost.Register(() => Workers.Services.Threads.Run(() => LostTokens.CancelAndIgnoreFailures(lost)));
         await Process.Work.RunRestartableAsync(service.Type!, RunInstanceAsync, stop).ContinueInline();
 

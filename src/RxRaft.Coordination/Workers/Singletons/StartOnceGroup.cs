@@ -36,7 +36,8 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     private readonly Lock gate = new();
     private readonly List<StartOnceService> services = [];
     private readonly TaskCompletionSource startEnded = new(), released = new();
-    private readonly CancellationTokenSource leaseLost = new(), startAborted = new();
+    private readonly LeaseTokenSource leaseLost = new(lease: null);
+    private readonly CancellationTokenSource startAborted = new();
     private readonly CompositeDisposable progressTimeouts = [];
     private readonly TimeSpan shutdownTimeout = provider.GetShutdownTimeout();
     private readonly RequestSender connections = provider.GetRequiredService<WorkerRegistration>().Builder.Client!.Get(provider).Sender;
@@ -58,6 +59,9 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
         "A singleton service is constructed in every replica, and has no fencing token yet: read it in StartAsync or ExecuteAsync");
 
     public CancellationToken LeaseLost => leaseLost.Token;
+
+    /// <summary>What the commands of the services depend on; null if the services continue after a lost lease.</summary>
+    public HeldLease? CommandLease => hasLocalVoter ? null : run?.Lease.ForCommands;
 
     public bool StopsAtException { get; } = provider.GetRequiredService<IOptions<HostOptions>>().Value
         .BackgroundServiceExceptionBehavior == BackgroundServiceExceptionBehavior.StopHost;
@@ -123,6 +127,8 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
         if (!context.Lease.IsHeld()) return;
 
         var isFirst = TryActivate(context);
+        leaseLost.Lease = CommandLease;
+        using var scope = new LeaseScope(CommandLease);
         if (isFirst && hasLocalVoter) _ = StartAsync();
         if (isFirst && !hasLocalVoter)
             await Workers.Services.TrackAsync(Id with { ExitsOnPurpose = true }, () => OwnAsync(context, stop)).ContinueInline();

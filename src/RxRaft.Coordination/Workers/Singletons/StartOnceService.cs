@@ -49,6 +49,7 @@ internal sealed class StartOnceService : IProxyTarget, IAsyncDisposable
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(shutdownTimeout, group.LeaseLost);
         await group.Close().WaitAsync(end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var lease = new LeaseScope(group.CommandLease);       // the host calls this outside the work
         if (hasStarted) await CallAsync(phase, end.Token).ConfigureAwait(false);
         else execution.TrySetResult();
     }

@@ -8,6 +8,7 @@ internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine
 {
     private readonly System.Collections.Generic.HashSet<Type> appliedTypes = [];
     private int commandCount;
+    private bool assumesLeases;
 
     /// <exception cref="PropertyViolationException">The release is not safe with this data.</exception>
     public UpgradeTestResult<TState> Run()
@@ -61,6 +62,7 @@ internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine
         }
 
         if (entry.Payload is Payload.Command) commandCount++;
+        if (entry.Payload is Payload.Command { Fences: { } fences }) assumesLeases |= fences.Any(fence => !fence.IsOfLeader());
         if (outcome.Case is RequestOutcome<RaftResult>.Applied(var result)) appliedTypes.Add(result.CommandType);
     }
 
@@ -79,6 +81,7 @@ internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine
             + "so a node with this release would stop applying. "
             + $"The commands that have succeeded are: {types}. If a rule has changed, keep the old rule, and use the new one only if "
             + TextFormat.Invariant($"context.FeatureLevel >= {newLevel}, and let MaxFeatureLevel return {newLevel}. Other causes are ")
-            + "a changed InitialState, another version of .NET or of a library, and a rule that is not deterministic");
+            + "a changed InitialState, another version of .NET or of a library, and a rule that is not deterministic"
+            + (assumesLeases ? ". This test also applies commands that came after the loss of their lock or work: try a new backup" : ""));
     }
 }

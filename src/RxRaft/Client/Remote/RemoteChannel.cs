@@ -18,6 +18,8 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
 
     public MonotonicTime CoarseTime => Now;
 
+    public bool UsesFences { get; } = !stateMachine.GrantsLeases;
+
     private MonotonicTime Now => sender.Pool.Loop.Time;
 
     /// <remarks>The node that receives the command checks whether its feature level is active.</remarks>
@@ -68,9 +70,17 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
         {
             message.Session = new() { ClusterIdentity = session.ClusterIdentity, Id = session.Id.Value };
             (message.Sequence, message.FirstUnanswered) = (command.GetOrCreateRequest().Sequence, session.FirstUnanswered);
+            if (command.Prepared.Leases is { } leases) AddFences(message, leases, new(session.ClusterIdentity));
         }
 
         sender.Send(new() { Command = message }, decodeResult, command);
+    }
+
+    /// <remarks>The session decides the cluster: in any other one, the command has no effect.</remarks>
+    private static void AddFences(Command message, HeldLease[] leases, ClusterIdentity cluster)
+    {
+        foreach (var (machine, resource, token) in HeldLease.GetFences(leases, cluster) ?? [])
+            message.Leases.Add(new LeaseCondition { Machine = machine, Resource = resource, Token = token });
     }
 
     private Key Encode(CommandKey key)

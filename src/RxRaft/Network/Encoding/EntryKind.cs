@@ -25,4 +25,7 @@ internal enum EntryKind : byte
 
     /// <summary>Precedes a command with <see cref="TimerKind.WallClock"/>. From library level 2.</summary>
     WallClockTimer = 21,
+
+    /// <summary>Precedes a command with <see cref="Payload.Command.Fences"/>. From library level 2.</summary>
+    Fences = 22,
 }

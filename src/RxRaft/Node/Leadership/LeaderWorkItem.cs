@@ -90,8 +90,9 @@ internal sealed class LeaderWorkItem
         }
 
         var term = Term.FromFencingToken((long)runner.State.Token);
-        var lost = leaseLost = new();
-        var lease = new ExecutionLease(() => services.Leases.IsHeld(term), lost.Token);
+        var held = new HeldLease(Fence.ForLeader(term), services.GetCluster);
+        var lost = leaseLost = new LeaseTokenSource(held);
+        var lease = new ExecutionLease(() => services.Leases.IsHeld(term), lost.Token) { ForCommands = held };
         run = new(runner.State, RunAsync, lease, services.CreateLog($"{work.Name} in {term}"));
         return run.Start(work.Start);
     }

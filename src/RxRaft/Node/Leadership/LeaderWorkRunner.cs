@@ -15,7 +15,7 @@ namespace RxRaft;
 /// <param name="CreateLog">Gets the name of the work with its term.</param>
 internal sealed record LeaderWorkServices(
     LeaseTracker Leases, IScheduler Timers, Func<MonotonicTime> Now, Action<CancellationTokenSource> Cancel,
-    Func<string, ExecutionLog> CreateLog);
+    Func<string, ExecutionLog> CreateLog, Func<ClusterIdentity> GetCluster);
 
 /// <summary>Runs the work that a node does only while it is the leader. The work is a task or an observable.</summary>
 /// <param name="scheduler">Starts tasks.</param>

@@ -59,7 +59,7 @@ internal sealed class NodeRuntime : IDisposable
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
         LeaderWork = new LeaderWorkRunner(
             new(Observers.Leases, Threads.ApplicationTimers, () => View.ApplicationTime, Threads.CancelLeaderWork,
-                options.Host?.CreateExecutionLog ?? CreateErrorLog),
+                options.Host?.CreateExecutionLog ?? CreateErrorLog, () => View.State.Configuration.Metadata.Identity),
             Threads.LeaderWork, Threads.Observers, Report, options.Host?.Work ?? WorkTracker.None);
     }
 

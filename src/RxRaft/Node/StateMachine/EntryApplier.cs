@@ -86,14 +86,16 @@ internal sealed class EntryApplier<TState>(
         });
     }
 
-    public Input.ApplyStopped? Apply(EntryRun run)
+    public bool HoldsLease(Fence fence) => stateMachine.HoldsLease(State, fence);
+
+    public Input.ApplyStopped? Apply(EntryRun run, bool hasLostLease = false)
     {
         var allocatedBefore = Time.AllocatedBytes;
         var takesSample = Meter is not null && run.First.Payload is Payload.Command;
         for (var offset = 0; offset < run.Count && stopped is null; offset++)
         {
             var before = State;
-            ApplyAndAnswer(run, offset);
+            ApplyAndAnswer(run, offset, hasLostLease);
             if (takesSample && random.Next(++commands.Count) == 0) commands = (commands.Count, before, State);
         }
 
@@ -164,13 +166,13 @@ internal sealed class EntryApplier<TState>(
     }
 
     /// <summary>Applies an entry, publishes its state, and only then answers its client, which thus never sees an older state.</summary>
-    private void ApplyAndAnswer(EntryRun run, int offset)
+    private void ApplyAndAnswer(EntryRun run, int offset, bool hasLostLease)
     {
         var index = run.First.Index + offset;
         feed?.OnApplying();
         progress.OnStarted(StateMachineActivity.Applying, index);
         var hasKey = offset == 0 ? run.First.Payload is Payload.Command { Key: not null } : run.Packed!.HasKeys;
-        var outcome = ApplyEntry(run, offset);
+        var outcome = ApplyEntry(run, offset, hasLostLease);
         if (stopped is not null) return;
 
         if (hasKey && outcome.Case is RequestOutcome<RaftResult> keyed)
@@ -184,7 +186,7 @@ internal sealed class EntryApplier<TState>(
         if (requests.Count > 0) AnswerRequest(run, offset, outcome);        // followers usually have no waiting clients
     }
 
-    private Option<RequestOutcome<RaftResult>> ApplyEntry(EntryRun run, int offset)
+    private Option<RequestOutcome<RaftResult>> ApplyEntry(EntryRun run, int offset, bool hasLostLease)
     {
         try
         {
@@ -193,7 +195,7 @@ internal sealed class EntryApplier<TState>(
                 ? InvariantScope.EnterAt(configuration.Metadata.LibraryLevel)
                 : default;
             var outcome = offset == 0
-                ? stateMachine.Apply(replicatedState, run.First)
+                ? stateMachine.Apply(replicatedState, run.First, hasLostLease)
                 : stateMachine.ApplyPacked(replicatedState, run.First.Term, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);
             if (outcome.Case is RequestOutcome<RaftResult>.Failed { Exception: { } exception }) ReportFailure(run, offset, exception);
             return outcome;

@@ -15,8 +15,12 @@ internal interface IEntryApplier
     ApplyContext Context { get; }
 
     /// <summary>Applies entries that are for this state machine or for all, up to the first one that cannot be applied.</summary>
+    /// <param name="hasLostLease">Whether a state machine has ended a lease that the first entry needs.</param>
     /// <returns>Null if all were applied.</returns>
-    Input.ApplyStopped? Apply(EntryRun run);
+    Input.ApplyStopped? Apply(EntryRun run, bool hasLostLease = false);
+
+    /// <summary>Returns whether the current state has a lease that this state machine has granted.</summary>
+    bool HoldsLease(Fence fence);
 
     /// <summary>Passes entries of another state machine. They advance the index and the clocks, and wake no observer.</summary>
     void Skip(EntryRun run);

@@ -132,7 +132,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
 
     private Input.ApplyStopped? ApplyToOwner(EntryRun run, IEntryApplier owner)
     {
-        if (owner.Apply(run) is { } failure) return failure;
+        if (owner.Apply(run, HasLostLease(run.First.Payload)) is { } failure) return failure;
 
         var isFromTimer = run.First.Payload is Payload.Command { Request.HasSession: false };
         if (isFromTimer) firstWithTimers = System.Array.IndexOf(active, owner) + 1;
@@ -141,6 +141,18 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
             if (machine != owner) machine.Skip(run);
         return null;
     }
+
+    /// <remarks>All state machines have reached the entry before this one, so every node comes to the same result.</remarks>
+    private bool HasLostLease(Payload payload)
+    {
+        if (payload is not Payload.Command { Fences: { } fences }) return false;
+
+        foreach (var fence in fences)
+            if (!fence.IsOfLeader() && !IsGranted(fence)) return true;
+        return false;
+    }
+
+    private bool IsGranted(Fence fence) => active.Any(machine => machine.MachineName == fence.Machine && machine.HoldsLease(fence));
 
     private Input.ApplyStopped? ApplyToAll(EntryRun run)
     {

@@ -13,7 +13,7 @@ namespace RxRaft;
 internal sealed class WorkExecution(
     Supervisor supervisor, Func<WorkContext, CancellationToken, Task> work, ExecutionLease lease, ExecutionLog log)
 {
-    private readonly CancellationTokenSource stop = new();
+    private readonly LeaseTokenSource stop = new(lease.ForCommands);
 
     /// <summary>Replays, because an execution can be cancelled before its runner has subscribed.</summary>
     private readonly ReplaySubject<SupervisorInput> inputs = new();
@@ -84,14 +84,15 @@ internal sealed class WorkExecution(
         log.Started(context.FencingToken, supervisor.FailureCount);
         try
         {
-            await work(context, stop.Token).ContinueInline();
+            using (new LeaseScope(lease.ForCommands)) await work(context, stop.Token).ContinueInline();
             log.Ended(stopReason ?? "it has returned");
             return new SupervisorInput.Returned();
         }
         catch (Exception failure)
         {
             var isStopping = IsStopping;
-            var isInterrupted = isStopping && failure is OperationCanceledException;
+            var isInterrupted = isStopping
+                && failure is OperationCanceledException or RaftRequestException { Cause: RejectionCause.LeaseEnded };
             if (!isInterrupted && failure != loggedFailure) log.Failed(failure, isStopping);
             if (isStopping) log.Ended(stopReason ?? "its lease has ended");
             return isInterrupted ? new SupervisorInput.Interrupted() : new SupervisorInput.Failed(failure.GetType().Name);

@@ -37,6 +37,7 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         runEnded = ended;
         leaseLost.Register(() => observers.Run(() => ended.TrySetResult(null)));
         var runGate = new Lock();       // held while the observer has a value of this execution. Others must not wait for it
+        var target = LeaseScope.Current?.Bind(observer) ?? observer;
         var run = UnsubscribeAtEnd(subscribed.Task, ended.Task, runGate);
 
         // Within Rx's trampoline, endless work such as Repeat() returns its subscription before it starts, and so can be stopped.
@@ -46,7 +47,7 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         void OnValue(T value)
         {
             context.ReportProgress();
-            Forward(value, runGate, isHeld, leaseLost);
+            Forward(value, target, runGate, isHeld, leaseLost);
         }
     }
 
@@ -112,7 +113,7 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         }
     }
 
-    private void Forward(T value, Lock runGate, Func<bool> isHeld, CancellationToken leaseLost)
+    private void Forward(T value, IObserver<T> target, Lock runGate, Func<bool> isHeld, CancellationToken leaseLost)
     {
         lock (gate)
         {
@@ -124,7 +125,7 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
             var wasForwarding = isForwarding;
             isForwarding = true;
             callingObserver.Value = observer;
-            observer.OnNext(value);
+            target.OnNext(value);
             isForwarding = wasForwarding;
             if (!wasForwarding) callingObserver.Value = null;
             if (deferredEnd is { } end) DeliverEnd(end);

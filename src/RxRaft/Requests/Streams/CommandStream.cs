@@ -144,7 +144,9 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         try
         {
             if (command is null) throw new ArgumentNullException(nameof(command), "A command of the stream is null");
-            window.Add(new(answers) { Prepared = streams.Channel.Prepare(command, idempotencyKey: null) });
+            var prepared = streams.Channel.Prepare(command, idempotencyKey: null);
+            var leases = streams.Channel.UsesFences ? LeaseScope.FindLeases(cancellationToken) : null;
+            window.Add(new(answers) { Prepared = prepared with { Leases = leases } });
         }
         catch (Exception failure)
         {
@@ -232,7 +234,8 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private CommandStreamException CreateException(Exception cause)
     {
         // After a command that has failed, the session applies no other.
-        var uncertainCount = cause is CommandFailedException ? 0 : window.CountUncertain();
+        var hasFailed = cause is CommandFailedException or RaftRequestException { Cause: RejectionCause.LeaseEnded };
+        var uncertainCount = hasFailed ? 0 : window.CountUncertain();
         if (uncertainCount > 0 && cause is RaftRequestException { Rejection: { } rejected })
             cause = RaftRequestException.ForRejectedRetry(rejected);
         return new(appliedCount, uncertainCount, lostResult ?? cause);

@@ -26,6 +26,12 @@ internal interface IStateMachine<TState> : IStateMachine<TState, ICommand<TState
 
     RaftTimer<TState>? GetNextTimer(TState state);
 
+    /// <summary>Whether it grants leases. Its commands get no fences, because they release, renew and report also after a loss.</summary>
+    bool GrantsLeases { get; }
+
+    /// <summary>Returns whether a state has a lease that this state machine has granted. That is a replicated rule.</summary>
+    bool HoldsLease(TState state, Fence fence);
+
     object? GetComparedValue(TState state);
 }
 
