@@ -37,11 +37,11 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         runEnded = ended;
         leaseLost.Register(() => observers.Run(() => ended.TrySetResult(null)));
         var runGate = new Lock();       // held while the observer has a value of this execution. Others must not wait for it
-        var target = LeaseScope.Current?.Bind(observer) ?? observer;
+        var target = LeaseScope.Bind(observer);
         var run = UnsubscribeAtEnd(subscribed.Task, ended.Task, runGate);
 
         // Within Rx's trampoline, endless work such as Repeat() returns its subscription before it starts, and so can be stopped.
-        Scheduler.CurrentThread.Schedule(() => subscribed.SetResult(Subscribe(work, OnValue, ended)));
+        Scheduler.CurrentThread.Schedule(LeaseScope.Bind(() => subscribed.SetResult(Subscribe(work, OnValue, ended))));
         return run;
 
         void OnValue(T value)

@@ -25,10 +25,8 @@ internal static class ObserverGuard
         public IDisposable Subscribe(IObserver<T> observer)
         {
             ArgumentNullException.ThrowIfNull(observer);
-            if (LeaseScope.Current is { } scope) observer = scope.Bind(observer);
-
             var subscription = new SingleAssignmentDisposable();
-            subscription.Disposable = source.Subscribe(new GuardedObserver<T>(observer, subscription, report));
+            subscription.Disposable = source.Subscribe(new GuardedObserver<T>(LeaseScope.Bind(observer), subscription, report));
             return subscription;
         }
     }

@@ -21,17 +21,20 @@ internal sealed class LeaseScope : IDisposable
         Ambient.Value = this;
     }
 
-    /// <summary>The scope of the calling code; null if it has none, or that has ended.</summary>
-    public static LeaseScope? Current => Ambient.Value is { lease: not null } scope ? scope : null;
-
+    /// <summary>That of the calling code; null if it has no scope, or that has ended.</summary>
     public static HeldLease? CurrentLease => Ambient.Value?.lease;
+
+    private static LeaseScope? Current => Ambient.Value is { lease: not null } scope ? scope : null;
 
     /// <summary>Returns the leases of the calling code and of its token; null if there are none.</summary>
     public static HeldLease[]? FindLeases(CancellationToken cancellationToken) =>
         LeaseTokenSource.AddLeases(CurrentLease?.Alone, cancellationToken);
 
-    /// <summary>Returns an observer that runs within this scope. The threads that deliver values do not carry it.</summary>
-    public IObserver<T> Bind<T>(IObserver<T> observer) => new BoundObserver<T>(this, observer);
+    /// <summary>Returns an observer that runs within the current scope. The threads that deliver values do not carry it.</summary>
+    public static IObserver<T> Bind<T>(IObserver<T> observer) => Current is { } scope ? new BoundObserver<T>(scope, observer) : observer;
+
+    /// <summary>Returns an action that runs within the current scope, also from a queue that does not carry it.</summary>
+    public static Action Bind(Action action) => Current is { } scope ? () => scope.Run(static inner => inner(), action) : action;
 
     public void Dispose()
     {

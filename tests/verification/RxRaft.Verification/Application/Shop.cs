@@ -86,6 +86,7 @@ internal sealed class Shop
         Action[] backOffice = [exports.AddAsLeaderWork, exports.AddAsSingleton, exports.AddAsJob, new Payments(swarm).Add];
         if (random.NextBool(swarm.IsLong ? 0.9 : 0.08)) backOffice[random.NextInt(swarm.IsLong ? 3 : 4)]();
         else if (swarm.Seed % 10 == 5) new Shipments(swarm).Add();
+        else if (swarm.Seed % 10 == 8) new Payroll(swarm).Add();
         else new Shop(swarm).AddFeatures(targetsWork: random.NextBool(0.25));
     }
 

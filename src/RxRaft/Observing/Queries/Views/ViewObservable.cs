@@ -91,7 +91,7 @@ internal abstract class ViewObservable<TState, TValue, T>(
     /// <remarks><c>Observable.Create</c> would remove a failed subscriber before it has got its error, so a wait would miss it.</remarks>
     private sealed class Projection<TOut>(ViewObservable<TState, TValue, T> owner, Func<LogIndex, T, TOut> select) : IObservable<TOut>
     {
-        public IDisposable Subscribe(IObserver<TOut> observer) => owner.Add(observer, select);
+        public IDisposable Subscribe(IObserver<TOut> observer) => owner.Add(LeaseScope.Bind(observer), select);
     }
 
     private sealed class Subscriber<TOut>(ViewObservable<TState, TValue, T> owner, IObserver<TOut> observer, Func<LogIndex, T, TOut> select)
