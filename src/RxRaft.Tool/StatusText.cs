@@ -21,6 +21,7 @@ internal static class StatusText
         .. FormatClients(status.Clients),
         .. DescribeStateMachines(status),
         .. ToSentence(status.StateDescription),
+        .. ToSentence(status.KeyDescription),
         .. ToSentence(status.UpgradeDescription),
         .. DescribePriorities(status),
         .. FindProblems(status),

@@ -77,14 +77,15 @@ public sealed record Limits
     public int MaxNamedStreams { get; init; } = 10_000;
 
     /// <summary>
-    /// The maximum number of idempotency keys that the cluster remembers, each with its result. Commands with further keys are rejected
-    /// until old ones expire. The setting of the proposing node counts. Default: 3,000,000.
+    /// The maximum number of idempotency keys that the cluster remembers, each with its result. A new key replaces the oldest one, and is
+    /// rejected if all are younger than <c>IdempotencyKeyLifetime</c>. The setting of the proposing node counts. Default: 3,000,000.
     /// </summary>
     public int MaxIdempotencyKeys { get; init; } = 3_000_000;
 
     /// <summary>
     /// The maximum memory of these keys and their results, in bytes, as the proposing node measures it. Above it, new keys are rejected
-    /// too. Commands in flight may exceed it. Default: null, which means 1/4 of the memory of the process, and at most 1 GiB.
+    /// too. Commands in flight may exceed it. Keys outlast <c>IdempotencyKeyLifetime</c> only while all keys fit into half of it, up to
+    /// 128 MiB, or into an eighth if that is more. Default: null, which means 1/4 of the memory of the process, and at most 1 GiB.
     /// </summary>
     public long? MaxIdempotencyBytes { get; init; }
 
@@ -131,6 +132,10 @@ public sealed record Limits
 
     /// <summary>The <see cref="MaxIdempotencyBytes"/> in force.</summary>
     internal long IdempotencyLimit => MaxIdempotencyBytes ?? 1 << 30;
+
+    /// <summary>The memory that idempotency keys may fill by staying beyond their lifetime.</summary>
+    /// <remarks>Even light traffic fills it, and every snapshot and restart then pays for it. So it is far below the limit.</remarks>
+    internal long KeyRoomBytes => Math.Max(Math.Min(IdempotencyLimit / 2, 128 << 20), IdempotencyLimit / 8);
 
     /// <summary>Returns these limits with defaults that fit a process with little memory.</summary>
     internal Limits FitInto(long memoryBytes) => this with

@@ -60,8 +60,8 @@ public sealed record ProtocolOptions
     public bool HoldUpgrades { get; init; }
 
     /// <summary>
-    /// The minimum time for which the cluster remembers an idempotency key that is proposed at this node. Callers may begin to repeat
-    /// the request for half of this time. Above 0, at most one day. Default: 5 minutes.
+    /// The minimum time for which the cluster remembers an idempotency key that is proposed at this node. After it, the key stays for
+    /// up to seven days, unless its room is needed. Above 0, at most one day. Default: 5 minutes.
     /// </summary>
     public TimeSpan IdempotencyKeyLifetime { get; init; } = TimeSpan.FromMinutes(5);
 

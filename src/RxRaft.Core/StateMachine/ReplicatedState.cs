@@ -238,20 +238,11 @@ internal static class ReplicatedState
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
         IdempotencyKey key, ReadOnlyMemory<byte> command)
     {
-        if (builder.Keys.Find(key.Hash) is { } first) return first;
-
-        if (IsTooLate(builder, key, key.KnownTime))
-            return new RequestOutcome<TResult>.Rejected(RejectionCause.IdempotencyKeyExpired,
-                "the cluster may have forgotten the idempotency key since the call began: do not repeat the request");
-
-        // To make room, an old key would have to be removed early, and its command could then be applied twice.
-        if (builder.Keys.Count >= key.MaxKeys)
-            return new RequestOutcome<TResult>.Rejected(RejectionCause.TooManyIdempotencyKeys,
-                TextFormat.Invariant($"MaxIdempotencyKeys and MaxIdempotencyBytes allow {key.MaxKeys} keys, and all are in use: ")
-                + "retry later, raise the limit, return smaller results, or shorten IdempotencyKeyLifetime");
+        if (builder.Keys.Find(key.Hash, key.Fingerprint) is { } known) return known;
+        if (KeyRules.FindRejection(builder.Keys, key, builder.Context) is { } rejection) return rejection;
 
         var outcome = ApplyCommand(stateMachine, builder, command);
-        builder.Keys.Add(key, builder.ElapsedTime, builder.FeatureLevel, outcome.WithoutException());
+        KeyRules.Remember(builder.Keys, key, builder.Context, outcome.WithoutException());
         return outcome;
     }
 

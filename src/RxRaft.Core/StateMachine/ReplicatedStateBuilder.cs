@@ -83,7 +83,10 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
         ElapsedTime += duration;
         ClockTerm = Term;
         if (hasNewSessions) BeginLifetimes();
-        Keys.RemoveExpired(ElapsedTime);
+        if (Keys.Count == 0) return;
+
+        if (LibraryLevel < KeyRules.LibraryLevel) Keys.RemoveExpired(ElapsedTime);
+        else Keys.RemoveBefore(ElapsedTime - KeyRules.Retention);
     }
 
     /// <summary>Opens a session. The index of the last entry becomes its id.</summary>

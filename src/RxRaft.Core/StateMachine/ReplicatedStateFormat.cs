@@ -8,8 +8,8 @@ namespace RxRaft.Protocol;
 /// Numbers are varints unless they are fixed; times are in units of 100 ns; a block is a length and as many bytes.
 /// <code>
 /// version, last applied index
-/// feature level, elapsed time, wall clock, end of the repetitions of forgotten idempotency keys, number of queues of keys
-/// the queues
+/// feature level, elapsed time, wall clock
+/// the idempotency keys
 /// number of sessions
 /// for each session:  id, last used index, lifetime, last used time (-1 if its lifetime has not begun),
 ///                    next sequence number (0 unless it is ordered), first unanswered one, number of outcomes
@@ -18,11 +18,15 @@ namespace RxRaft.Protocol;
 /// for each stream:   a block with its name in UTF-8, id of its latest session, number of applied commands
 /// the state machine's state, and then its length (fixed), which is not known before
 /// </code>
-/// <see cref="KeyQueueFormat{TResult}"/> describes a queue, and <see cref="StoredOutcomeFormat{TResult}"/> an outcome.
+/// <see cref="KeyedResultsFormat"/> describes the keys, and <see cref="StoredOutcomeFormat{TResult}"/> an outcome.
 /// </remarks>
 internal static class ReplicatedStateFormat
 {
     private const ulong Version = 9;
+
+    /// <summary>The version with <see cref="KeyStarts"/>, which only library level 2 creates.</summary>
+    private const ulong VersionWithStarts = 10;
+
     private const ulong NoTime = ulong.MaxValue;
 
     /// <summary>Writes a snapshot. It leaves out results that cannot be written.</summary>
@@ -33,15 +37,12 @@ internal static class ReplicatedStateFormat
         Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null)
     {
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel, verifyResult);
-        WriteNumber(writer, Version);
+        WriteNumber(writer, replica.KeyedResults.Starts is null ? Version : VersionWithStarts);
         WriteNumber(writer, replica.LastApplied.Value);
         WriteNumber(writer, (ulong)replica.FeatureLevel);
         WriteNumber(writer, (ulong)replica.ElapsedTime.Ticks);
         WriteNumber(writer, (ulong)replica.WallClock.UtcTicks);
-
-        WriteNumber(writer, (ulong)replica.KeyedResults.ForgottenUntil.Ticks);
-        WriteNumber(writer, (ulong)replica.KeyedResults.Queues.Count);
-        foreach (var queue in replica.KeyedResults.Queues) KeyQueueFormat<TResult>.Write(writer, outcomes, queue);
+        KeyedResultsFormat.Write(writer, outcomes, replica.KeyedResults);
 
         WriteNumber(writer, (ulong)replica.Sessions.ById.Count);
         foreach (var (id, session) in replica.Sessions.ById)
@@ -72,13 +73,11 @@ internal static class ReplicatedStateFormat
         IStateMachine<TState, TCommand, TResult> stateMachine, ReadOnlySequence<byte> snapshot, out Option<DroppedResults> dropped)
     {
         var bytes = new SequenceReader<byte>(snapshot);
-        var header = ReadHeader(ref bytes);
+        var header = ReadHeader(ref bytes, out var version);
         stateMachine.RequireFeatureLevel(header.FeatureLevel);
 
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel);
-        var keyed = KeyedResults<TResult>.Empty with { ForgottenUntil = new((long)ReadNumber(ref bytes)) };
-        for (var count = ReadNumber(ref bytes); count > 0; count--)
-            keyed = keyed with { Queues = keyed.Queues.Add(KeyQueueFormat<TResult>.Read(outcomes, ref bytes)) };
+        var keyed = KeyedResultsFormat.Read(outcomes, ref bytes, hasStarts: version == VersionWithStarts);
 
         var sessions = SessionTable<TResult>.Empty.ById;
         for (var count = ReadNumber(ref bytes); count > 0; count--)
@@ -102,10 +101,13 @@ internal static class ReplicatedStateFormat
     }
 
     /// <summary>Reads the index, the level and the clocks at the start of a snapshot, for which no state machine is needed.</summary>
-    public static ApplyContext ReadHeader(ref SequenceReader<byte> bytes)
+    public static ApplyContext ReadHeader(ref SequenceReader<byte> bytes) => ReadHeader(ref bytes, out _);
+
+    private static ApplyContext ReadHeader(ref SequenceReader<byte> bytes, out ulong version)
     {
-        var version = ReadNumber(ref bytes);
-        Require(version == Version, $"a snapshot has format {Version}; this one has {version}, and needs another version of RxRaft");
+        version = ReadNumber(ref bytes);
+        Require(version is Version or VersionWithStarts,
+            $"a snapshot has format {Version} or {VersionWithStarts}; this one has {version}, and needs another version of RxRaft");
         var lastApplied = new LogIndex(ReadNumber(ref bytes));
         var level = (int)ReadNumber(ref bytes);
         var elapsed = new TimeSpan((long)ReadNumber(ref bytes));

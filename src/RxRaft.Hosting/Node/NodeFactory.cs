@@ -40,7 +40,7 @@ internal sealed class NodeFactory(
             var metrics    = new RaftMetrics(
                 meterFactory, resolved, () => node is { Completion.IsCompleted: false } ? node.State : null, resources.Transport,
                 outboxes.Measure, () => node!.Machines.GetQueryCounters(), alarms.Select(alarm => alarm.Kind),
-                () => node!.Machines.CountFeedSubscribers());
+                () => node!.Machines.CountFeedSubscribers(), () => node!.Machines.GetOldestKeyAges());
             var storage    = new InstrumentedStorage(resources.Storage, metrics.StorageWriteDuration, environment.Time, history);
             var telemetry  = new NodeTelemetry(eventLogger, metrics, history, environment.Time);
             var workLogger = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory));

@@ -48,6 +48,9 @@ public sealed record ClusterStatus
 
     /// <summary>The sizes of the states at the member with the least room, in one line of English; null until they are measured.</summary>
     public string? StateDescription { get; init; }
+
+    /// <summary>The age of the oldest idempotency key of each state machine, in one line of English; null without keys.</summary>
+    public string? KeyDescription { get; init; }
 }
 
 /// <summary>The remote clients of one state machine that run one version of one program. They report these values themselves.</summary>
@@ -114,6 +117,7 @@ public sealed record MemberStatus
 public sealed record NodeReport
 {
     private static readonly IReadOnlyDictionary<string, long> NoSizes = ReadOnlyDictionary<string, long>.Empty;
+    private static readonly IReadOnlyDictionary<string, double> NoAges = ReadOnlyDictionary<string, double>.Empty;
 
     /// <summary>The id of the node.</summary>
     public required ulong Id { get; init; }
@@ -165,6 +169,9 @@ public sealed record NodeReport
 
     /// <summary>The bytes by which the states can grow before <see cref="Limits.MaxStateBytes"/>; null until they are measured.</summary>
     public long? StateRoomBytes { get; init; }
+
+    /// <summary>The age of the oldest idempotency key, by the name of each state machine that has keys.</summary>
+    public IReadOnlyDictionary<string, double> OldestKeySeconds { get; init => field = value ?? NoAges; } = NoAges;
 
     /// <summary>The time left in which this leader accepts all commands even if the state is full; null outside such a period.</summary>
     public double? AdmissionSeconds { get; init; }

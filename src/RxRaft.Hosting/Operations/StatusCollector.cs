@@ -79,6 +79,20 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
             ToleranceDescription = tolerance?.Describe(),
             Clients = ClientStatuses.Combine(reports.SelectMany(report => report.Clients)),
             StateDescription = DescribeStates([.. reports.Select(report => report.Node)]),
+            KeyDescription = DescribeKeys(best.Status.Node),
+        };
+    }
+
+    private static string? DescribeKeys(NodeReport node)
+    {
+        var ages = node.OldestKeySeconds.OrderBy(age => age.Key, StringComparer.Ordinal).Select(age => $"{age.Key} {FormatAge(age.Value)}");
+        return node.OldestKeySeconds.Count == 0 ? null : $"Age of the oldest idempotency key: {string.Join(", ", ages)}";
+
+        static string FormatAge(double seconds) => TimeSpan.FromSeconds(seconds) switch
+        {
+            { TotalDays: >= 2 and var days } => TextFormat.Invariant($"{days:0.0} days"),
+            { TotalHours: >= 2 and var hours } => TextFormat.Invariant($"{hours:0.0} h"),
+            var age => TextFormat.Invariant($"{age.TotalMinutes:0.0} min"),
         };
     }
 
@@ -168,6 +182,8 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         SnapshotBytes = state.Snapshot.Size,
         StateBytes = (state.Space.Sizes?.StateMachines ?? [])
             .ToDictionary(size => ClientPermissions.GetName(size.StateMachine), size => size.Bytes),
+        OldestKeySeconds = running.Node.Machines.GetOldestKeyAges()
+            .ToDictionary(oldest => ClientPermissions.GetName(oldest.MachineName), oldest => oldest.Age.TotalSeconds),
         StateRoomBytes = StateQuota.GetRoom(state),
         AdmissionSeconds = StateQuota.GetAdmissionTime(state)?.TotalSeconds,
         SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.FeatureLevel),

@@ -23,6 +23,8 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
     public StateMemory Memory { get; } =
         new(runtime.Options.Protocol.Limits.MaxStateBytes, runtime.Options.Time.MemoryBytes, runtime.Report);
 
+    public KeyRoom KeyRoom { get; } = new(runtime.Options.Protocol.Limits.KeyRoomBytes);
+
     /// <summary>Starts a node with the state machines in its options.</summary>
     /// <exception cref="ArgumentException">An option or a state machine is wrong.</exception>
     public static NodeStateMachines Start(RaftNodeOptions options)
@@ -55,6 +57,13 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
     /// <summary>Returns the number of subscribers of each state machine's feed. Thread-safe.</summary>
     public IEnumerable<(string MachineName, int Subscribers)> CountFeedSubscribers() =>
         feeds.Select(feed => (feed.Key, feed.Value.SubscriberCount));
+
+    /// <summary>Returns the age of the oldest idempotency key of each state machine that has keys. Thread-safe.</summary>
+    public IEnumerable<(string MachineName, TimeSpan Age)> GetOldestKeyAges()
+    {
+        foreach (var (name, machine) in byName)
+            if (machine.KeyLimit.OldestAge is { } age) yield return (name, age);
+    }
 
     StateMachineNode IStateMachineVisitor<StateMachineNode>.Visit<TState>(RaftStateMachine<TState> stateMachine)
     {

@@ -28,6 +28,8 @@ internal abstract class StateMachineNode(NodeRuntime runtime, string machineName
     /// <summary>Measures the node's requests; null without a host.</summary>
     public INodeTelemetry? Telemetry => runtime.Options.Host?.Telemetry;
 
+    public KeyLimit KeyLimit { get; } = new(() => runtime.View.Now);
+
     /// <summary>Renews the leases of this state machine; null if it has none.</summary>
     public ILeaseRenewer? LeaseRenewer { get; set; }
 
@@ -50,13 +52,11 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
     private readonly Subject<(LogIndex Index, TState State)> states = new();
     private readonly CommandProposer<ICommand<TState>, RaftResult> internalProposer;
     private readonly StateMachineProgress progress;
-    private readonly KeyLimit keyLimit;
 
     public StateMachineNode(NodeStateMachines machines, RaftStateMachine<TState> definition)
         : base(machines.Runtime, definition.ProtocolName)
     {
         (Definition, progress) = (definition, machines.Progress);
-        keyLimit = new(() => Runtime.View.Now);
         Shortages = new(Runtime.View, isMeasuring: () => Applier!.Meter is { IsOutrun: true }, key => Applier!.FindOutcome(key));
         Queries = new(Id, definition);
         Feed = new(
@@ -110,9 +110,6 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
     /// <inheritdoc cref="StateMachineProgress.ElapsedTime"/>
     public TimeSpan ElapsedTime => progress.ElapsedTime;
 
-    /// <inheritdoc cref="KeyLimit"/>
-    public int KeyCapacity => keyLimit.Capacity;
-
     /// <summary>Reads the state linearizably, and waits while there is no leader (§6.4).</summary>
     /// <param name="read">Runs on the thread that applies commands, so it must be quick. The caller gets its exceptions.</param>
     public Task<T> ReadAsync<T>(Func<TState, T> read, CancellationToken cancellationToken = default)
@@ -135,14 +132,14 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
     public override T Accept<T>(IStateMachineNodeVisitor<T> visitor) => visitor.Visit(this);
 
     private LocalChannel<TState> CreateChannel(ClientRequests requests) =>
-        new(Runtime.View, requests, Definition, () => ElapsedTime, () => KeyCapacity, Shortages, MachineName);
+        new(Runtime.View, requests, Definition, () => ElapsedTime, KeyLimit, Shortages, MachineName);
 
     private EntryApplier<TState> CreateApplier(NodeStateMachines machines)
     {
         var (options, threads, finding) = (Runtime.Options, Runtime.Threads, new StrongBox<string?>());
         return new(
             options.Simulation.Decorator?.Decorate(Id, Definition) ?? AddChecks(finding), Runtime.Clients.Pending, states, progress,
-            threads.StateMachine, Feed, new(options.Protocol.Limits.IdempotencyLimit, keyLimit), MachineName)
+            threads.StateMachine, Feed, new(options.Protocol.Limits.IdempotencyLimit, machines.KeyRoom, KeyLimit), MachineName)
         {
             MaxVerifiedBytes = options.Protocol.Snapshots.MaxVerifiedBytes,
             DryRunMachine = AddChecks(finding: new()),

@@ -157,7 +157,8 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
 
         public override void OnFailure(Exception failure)
         {
-            if (MayBeApplied && failure is RaftRequestException { Rejection: { } rejected })
+            // If the key belongs to another command, then no earlier attempt was applied either.
+            if (MayBeApplied && failure is RaftRequestException { Rejection: { Cause: not RejectionCause.IdempotencyKeyReused } rejected })
                 failure = RaftRequestException.ForRejectedRetry(rejected);
             LeaveSession();
             completion.SetFailure(failure);

@@ -5,10 +5,10 @@ namespace RxRaft;
 
 /// <summary>Carries the attempts of callers in this process to their node.</summary>
 /// <param name="getElapsedTime">Returns the <see cref="ApplyContext.ElapsedTime"/> of the last entry that the node has applied.</param>
-/// <param name="getKeyCapacity">Returns how many idempotency keys fit into the memory.</param>
+/// <param name="keyLimit">Says how many idempotency keys fit into the memory.</param>
 internal sealed class LocalChannel<TState>(
     LocalNodeView node, ClientRequests requests, IStateMachine<TState> stateMachine, Func<TimeSpan> getElapsedTime,
-    Func<int> getKeyCapacity, ShortageGate<RaftResult> gate, string machineName)
+    KeyLimit keyLimit, ShortageGate<RaftResult> gate, string machineName)
     : ICommandChannel<ICommand<TState>, RaftResult>
 {
     public IRequestChannel Requests => requests;
@@ -27,7 +27,10 @@ internal sealed class LocalChannel<TState>(
         // RxRaft's own commands are essential. An item of an outbox that could not be marked as done would be sent again.
         if (requests == requests.Internal || (EssentialScope.IsActive && StateQuota.HasReserve(node.State)))
             prepared = prepared with { IsEssential = true };
-        return idempotencyKey is null ? prepared : prepared with { Key = idempotencyKey with { CallStart = node.Now } };
+        if (idempotencyKey is null) return prepared;
+
+        var fingerprint = idempotencyKey.GetFingerprint(stateMachine, command, prepared.Bytes.Span);
+        return prepared with { Key = idempotencyKey with { CallStart = node.Now, Fingerprint = fingerprint } };
     }
 
     public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, Deadline deadline, CancellationToken cancellationToken)
@@ -42,7 +45,7 @@ internal sealed class LocalChannel<TState>(
 
     public void Send(ClientCommand<RaftResult> command)
     {
-        if (gate.TryEnd(command, command.Prepared.IsEssential, command.Prepared.Key?.Text, requests)) return;
+        if (gate.TryEnd(command, command.Prepared.IsEssential, command.Prepared.Key, requests)) return;
 
         if (command.Session is null) command.OnOutcome(new RequestOutcome<RaftResult>.NotLeader(None));
         else if (command.Prepared.NeedsCurrentLevels(node.State, machineName)) CheckLevelAndSubmit(command);
@@ -51,8 +54,8 @@ internal sealed class LocalChannel<TState>(
 
     private void Submit(ClientCommand<RaftResult> command)
     {
-        IdempotencyKey? key = command.Prepared.Key is { Text: var text, CallStart: var callStart }
-            ? PreparedCommand.CreateKey(text, node.State.Options, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)
+        IdempotencyKey? key = command.Prepared.Key is { } given
+            ? given.ForAttempt(node.State, keyLimit, getElapsedTime(), callAge: node.Now - given.CallStart)
             : null;
         requests.Propose(command, command.Prepared.GetBytes(node.State), key);
     }

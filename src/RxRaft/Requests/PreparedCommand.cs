@@ -1,7 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-using System.Text;
 
 namespace RxRaft;
 
@@ -48,21 +45,6 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
                 $"The command needs feature level {level}, but MaxFeatureLevel is {stateMachine.MaxFeatureLevel}: raise it");
     }
 
-    /// <summary>Creates the key of one attempt.</summary>
-    /// <param name="text">The caller's key.</param>
-    /// <param name="settings">Those of the node that proposes the attempt.</param>
-    /// <param name="knownTime">See <see cref="IdempotencyKey.KnownTime"/>.</param>
-    /// <param name="callAge">By the caller's clock, which may be slow. It must be measured after the known time was read.</param>
-    public static IdempotencyKey CreateKey(string text, ProtocolOptions settings, int capacity, TimeSpan knownTime, TimeSpan callAge) =>
-        new(Hash(text), settings.IdempotencyKeyLifetime, Math.Min(settings.Limits.MaxIdempotencyKeys, capacity))
-        {
-            KnownTime = knownTime,
-            CallAge = new((long)(callAge.Ticks / (1 - settings.ClockDriftBound))),     // saturates
-        };
-
-    /// <summary>Returns the <see cref="IdempotencyKey.Hash"/> of a caller's key.</summary>
-    public static UInt128 Hash(string text) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
-
     /// <summary>Adds <see cref="Level1Bytes"/> if the cluster may need them.</summary>
     public PreparedCommand AllowLevel1<T>(ISerializer<T> serializer, NodeState state)
     {
@@ -78,7 +60,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
 
     /// <summary>Returns whether the command is refused or changed at the known levels. A node that has just started knows none.</summary>
     public bool NeedsCurrentLevels(NodeState state, string machineName) =>
-        NeedsLevel1Bytes(state) || FindLevelProblem(state, machineName) is not null;
+        NeedsLevel1Bytes(state) || MayLoseKeyRules(state) || FindLevelProblem(state, machineName) is not null;
 
     /// <summary>Says why the cluster cannot take the command at its committed levels; null if it can.</summary>
     public string? FindLevelProblem(NodeState state, string machineName) =>
@@ -91,6 +73,10 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         : new CommandLevels(FeatureLevel, Removed).FindRemoval(state.CommittedMetadata.GetFeatureLevel(machineName));
 
     private static bool IsAtLevel1(NodeState state) => state.CommittedMetadata.LibraryLevel <= LibraryLevels.First;
+
+    /// <summary>Whether the key would get the form of level 1 although the level may be higher. A leader has the latest one.</summary>
+    private bool MayLoseKeyRules(NodeState state) => Key is not null && IsAtLevel1(state)
+        && !(state.Role is Role.Leader && state.Configuration.Metadata.LibraryLevel < KeyRules.LibraryLevel);
 
     private bool NeedsLevel1Bytes(NodeState state) => Level1Bytes is not null && IsAtLevel1(state);
 

@@ -17,7 +17,8 @@ public sealed class RaftRequestException : RaftException
     public RequestFailure Failure { get; }
 
     /// <summary>Why the request was rejected; <see cref="RejectionCause.Unspecified"/> after other failures.</summary>
-    public RejectionCause Cause => Rejection?.Cause ?? RejectionCause.Unspecified;
+    /// <remarks>Only <see cref="RejectionCause.IdempotencyKeyExpired"/> comes with <see cref="RequestFailure.Unknown"/>.</remarks>
+    public RejectionCause Cause { get => Rejection?.Cause ?? field; private init; }
 
     /// <summary>True unless the <see cref="Failure"/> is <see cref="RequestFailure.Unknown"/>.</summary>
     public override bool IsRetrySafe => Failure is RequestFailure.Rejected or RequestFailure.Unavailable;
@@ -34,6 +35,13 @@ public sealed class RaftRequestException : RaftException
         ? new(RequestFailure.Unknown, $"The request timed out, and its outcome is unknown: {cause}") { TimeoutCause = cause }
         : new(RequestFailure.Unavailable, $"The request timed out, and has had no effect: {cause}") { TimeoutCause = cause };
 
+    /// <summary>Creates the exception for a key that the cluster may have forgotten, together with the fate of its command.</summary>
+    internal static RaftRequestException ForExpiredKey(string reason) =>
+        new(RequestFailure.Unknown, $"It is unknown whether the command was applied earlier: {reason}")
+        {
+            Cause = RejectionCause.IdempotencyKeyExpired,
+        };
+
     /// <summary>Creates the exception for a rejected retry. Its outcome is unknown, because an earlier attempt may be applied.</summary>
     internal static RaftRequestException ForRejectedRetry(RequestOutcome.Rejected rejected) =>
         new(RequestFailure.Unknown, $"It is unknown whether the command was applied. A retry was rejected: {rejected.Reason}");
@@ -44,8 +52,8 @@ public enum RequestFailure
 {
     /// <summary>The request may have taken effect, or may still do so.</summary>
     /// <remarks>
-    /// A command may still be applied after a read that does not show it. So repeat it only with the idempotency key of the first call,
-    /// and within half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/> after its start. An operator should check the status first.
+    /// A command may still be applied after a read that does not show it. So repeat it only with the idempotency key of the first call.
+    /// An operator should check the status first.
     /// </remarks>
     Unknown = 0,
 

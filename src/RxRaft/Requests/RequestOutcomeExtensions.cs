@@ -17,8 +17,7 @@ internal static class RequestOutcomeExtensions
     {
         RequestOutcome<T>.ResultLost(var reason) => new ResultLostException(reason),
         RequestOutcome<T>.Failed failed => new CommandFailedException(failed.ExceptionType, failed.Message, failed.Exception),
-        RequestOutcome<T>.Rejected(RejectionCause.IdempotencyKeyExpired, var reason) =>
-            RaftRequestException.ForTimeout(reason, mayHaveEffect: true),
+        RequestOutcome<T>.Rejected(RejectionCause.IdempotencyKeyExpired, var reason) => RaftRequestException.ForExpiredKey(reason),
         RequestOutcome<T>.Rejected rejected => new RaftRequestException(rejected.WithoutResultType()),
         RequestOutcome<T>.SessionExpired(var session) => new RaftRequestException(new RequestOutcome.Rejected(
             RejectionCause.SessionExpired,

@@ -32,13 +32,13 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         }
 
         var createReply = scope.Client.ReadsExactJson ? CreateExactReply : CreatePlainReply;
+        var prepared = (PreparedCommand)accepted;
         if (command.Session is null)
         {
-            AnswerFromKey(command.Key.Text, target, createReply, cancellationToken);
+            AnswerFromKey(prepared.Key!, target, createReply, cancellationToken);
             return Task.CompletedTask;
         }
 
-        var prepared = (PreparedCommand)accepted;
         if (!IsOwn(command.Session) || prepared.NeedsCurrentLevels(node.State, node.MachineName))
             return CheckAgainAndEnqueueAsync(command, prepared, target, createReply, cancellationToken);
 
@@ -82,10 +82,13 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         if (command.FirstUnanswered == 0 || command.FirstUnanswered > command.Sequence || command.Sequence > long.MaxValue)
             return $"sequence is {command.Sequence} and first_unanswered {command.FirstUnanswered}: "
                 + "it must hold that 1 <= first_unanswered <= sequence < 2^63";
-        return command.Key is { Text: "" } or { KnownTime: < 0 } or { CallAge: < 0 }
-            ? "the idempotency key is empty, or one of its times is negative"
+        return command.Key is { Text: "" } or { KnownTime: < 0 } or { CallAge: < 0 } or { StartedAt: < 0 or > Payload.Command.MaxWallClock }
+            ? "the idempotency key is empty, or one of its times is negative or after the year 9999"
             : null;
     }
+
+    private static CommandKey? Decode(Key? key) =>
+        key is null ? null : new(key.Text) { StartedAt = key.StartedAt, Fingerprint = key.Fingerprint };
 
     private Either<Rejected, PreparedCommand> Accept(Command command, RequestScope scope)
     {
@@ -110,7 +113,9 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
     /// <remarks>The client's level counts, too. In a format other than JSON, an old node may read a new value without an error.</remarks>
     private Either<Rejected, PreparedCommand> Prepare(Command command, RequestScope scope)
     {
-        if (command.FeatureLevel > node.StateMachine.MaxFeatureLevel) return new PreparedCommand(Bytes: default, command.FeatureLevel);
+        var key = Decode(command.Key);
+        if (command.FeatureLevel > node.StateMachine.MaxFeatureLevel)
+            return new PreparedCommand(Bytes: default, command.FeatureLevel) { Key = key };
 
         try
         {
@@ -127,7 +132,8 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
 
             var prepared = PreparedCommand.Create(node.StateMachine, value, machine.Requests.Queue, source: bytes)
                 .AllowLevel1(node.StateMachine.CommandSerializer, node.State);
-            return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
+            if (key is not null) key = key with { Fingerprint = key.GetFingerprint(node.StateMachine, value, prepared.Bytes.Span) };
+            return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel), Key = key };
         }
         catch (Exception failure) when (failure.GetBaseException() is OutOfMemoryException)
         {
@@ -186,9 +192,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         }
 
         var request = new RequestId(new(command.Session.Id), command.Sequence);
-        IdempotencyKey? key = command.Key is { } sent
-            ? PreparedCommand.CreateKey(sent.Text, node.State.Options, node.KeyCapacity, new(sent.KnownTime), new(sent.CallAge))
-            : null;
+        var key = prepared.Key?.ForAttempt(node.State, node.KeyLimit, new(command.Key.KnownTime), new(command.Key.CallAge));
         var attempt = new RemoteCommand<RaftResult>(request, target, createReply)
         {
             Deadline = machine.Requests.CreateDeadline(),
@@ -196,7 +200,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
             Latency = node.Telemetry?.ProposalLatency?.Start(),
         };
         if (node.Telemetry is { MeasuresProposals: true } telemetry) _ = telemetry.MeasureProposalAttempt(attempt.ObserveAttempt);
-        if (node.Shortages.TryEnd(attempt, prepared.IsEssential, command.Key?.Text, machine.Requests)) return;
+        if (node.Shortages.TryEnd(attempt, prepared.IsEssential, prepared.Key, machine.Requests)) return;
 
         var payload = new Payload.Command(request, command.FirstUnanswered, prepared.GetBytes(node.State)) { Key = key };
         machine.Requests.Enqueue(attempt, payload);
@@ -204,7 +208,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
 
     /// <summary>Serves a client that could open no session because of a shortage.</summary>
     private void AnswerFromKey(
-        string key, ReplyTarget target, Func<RequestOutcome<RaftResult>, Reply> createReply, CancellationToken cancellationToken)
+        CommandKey key, ReplyTarget target, Func<RequestOutcome<RaftResult>, Reply> createReply, CancellationToken cancellationToken)
     {
         var attempt = new RemoteCommand<RaftResult>(request: default, target, createReply)
         {

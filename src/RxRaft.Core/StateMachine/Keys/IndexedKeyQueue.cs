@@ -7,17 +7,19 @@ namespace RxRaft.Protocol;
 /// Keys are numbered as they arrive. The index uses linear probing, and has a tag of each key beside its number. So the search for a new
 /// key, which is the usual one, reads a single place in memory, and no key. A removed key stays in the index until the next rebuild.
 /// </remarks>
-internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLevel)
+internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLevel, bool hasFingerprints = false)
 {
     private const int ChunkLength = KeyQueue<TResult>.ChunkLength;
 
     private readonly List<KeyedResult<TResult>[]> chunks = [];      // the first one has the first key
+    private readonly ulong hashMask = hasFingerprints ? ~(ulong)uint.MaxValue : ulong.MaxValue;
     private long first;
+    private long firstYoung;
     private Slot[] index = [];                                      // empty until the first search
     private int usedSlots;
 
     /// <summary>Continues an immutable queue. It shares all chunks but the last one, which another builder may be filling.</summary>
-    public IndexedKeyQueue(KeyQueue<TResult> queue) : this(queue.Lifetime, queue.FeatureLevel)
+    public IndexedKeyQueue(KeyQueue<TResult> queue) : this(queue.Lifetime, queue.FeatureLevel, queue.HasFingerprints)
     {
         chunks.AddRange(queue.Chunks);
         chunks[^1] = chunks[^1].AsSpan().ToArray();
@@ -29,7 +31,13 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
 
     public int FeatureLevel => featureLevel;
 
+    /// <inheritdoc cref="KeyQueue{TResult}.HasFingerprints"/>
+    public bool HasFingerprints => hasFingerprints;
+
     public int Count { get; private set; }
+
+    /// <summary>The elapsed time of the oldest key. The queue must not be empty.</summary>
+    public TimeSpan FirstTime => GetKey(first).AppliedAt;
 
     /// <summary>The elapsed time after which all keys have expired. The queue must not be empty.</summary>
     public TimeSpan LastExpiry => GetKey(first + Count - 1).AppliedAt + lifetime;
@@ -40,11 +48,21 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
     /// <summary>Leaves room for twice the current number of keys.</summary>
     private int NewIndexLength => (int)(Count * 8L / 3) + 8;
 
-    public KeyQueue<TResult> ToImmutable() => new(lifetime, featureLevel, chunks.ToArray(), (int)(first % ChunkLength), Count);
+    public KeyQueue<TResult> ToImmutable() =>
+        new(lifetime, featureLevel, chunks.ToArray(), (int)(first % ChunkLength), Count) { HasFingerprints = hasFingerprints };
 
     public bool HasExpiredKey(TimeSpan now) => Count > 0 && GetKey(first).AppliedAt + lifetime < now;
 
-    public CompactOutcome<TResult>? Find(ulong upper, ulong lower)
+    /// <summary>Counts the keys within their lifetime. The time must never go back.</summary>
+    public int CountYoung(TimeSpan now)
+    {
+        var end = first + Count;
+        firstYoung = Math.Max(firstYoung, first);
+        while (firstYoung < end && now - GetKey(firstYoung).AppliedAt > lifetime) firstYoung++;
+        return (int)(end - firstYoung);
+    }
+
+    public KeyedResult<TResult>? Find(ulong upper, ulong lower)
     {
         if (IsIndexFull || NewIndexLength < index.Length / 8) RebuildIndex();
 
@@ -55,7 +73,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
             if (index[place].Tag != tag || offset >= Count) continue;
 
             ref var key = ref GetKey(first + offset);
-            if (key.Lower == lower && key.Upper == upper) return key.Outcome;
+            if (((key.Lower ^ lower) & hashMask) == 0 && key.Upper == upper) return key;
         }
 
         return null;
@@ -85,7 +103,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
     /// <summary>
     /// Has a random seed per process, so that a client cannot choose keys that crowd one part of the index. The seed affects only speed.
     /// </summary>
-    private static uint GetTag(ulong lower) => unchecked((uint)HashCode.Combine((uint)lower, (uint)(lower >> 32))) | 1;
+    private uint GetTag(ulong lower) => unchecked((uint)HashCode.Combine((uint)(lower & hashMask), (uint)(lower >> 32))) | 1;
 
     private Slot GetSlot(long number) => new(GetTag(GetKey(number).Lower), unchecked((uint)number));
 

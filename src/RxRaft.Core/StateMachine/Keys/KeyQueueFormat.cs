@@ -25,9 +25,10 @@ internal static class KeyQueueFormat<TResult>
 
     private const int FastQuality = 2, WindowBits = 16;
 
-    public static KeyQueue<TResult> Read(StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes)
+    public static KeyQueue<TResult> Read(StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes, bool hasFingerprints = false)
     {
-        var queue = new IndexedKeyQueue<TResult>(lifetime: new((long)ReadNumber(ref bytes)), featureLevel: (int)ReadNumber(ref bytes));
+        var lifetime = new TimeSpan((long)ReadNumber(ref bytes));
+        var queue = new IndexedKeyQueue<TResult>(lifetime, featureLevel: (int)ReadNumber(ref bytes), hasFingerprints);
         var count = ReadNumber(ref bytes);
         while ((ulong)queue.Count < count) ReadGroup(outcomes, queue, ref bytes);
         Require((ulong)queue.Count == count, "a queue has as many keys as its groups");

@@ -1,12 +1,15 @@
 namespace RxRaft.Protocol;
 
 /// <summary>The outcomes of recent commands with an <see cref="IdempotencyKey"/>. Immutable, and part of the replicated state.</summary>
-/// <param name="Queues">None is empty. There is only one, except after a change of the lifetime or of the feature level.</param>
+/// <param name="Queues">None is empty. There is only one, except after a change of the lifetime or of a level.</param>
 /// <param name="ForgottenUntil">The elapsed time after which no call may begin to repeat one of the removed keys.</param>
 /// <remarks>§6.3. A session covers the retries of one node. These also cover a client that repeats its request at another node.</remarks>
 internal sealed record KeyedResults<TResult>(Seq<KeyQueue<TResult>> Queues, TimeSpan ForgottenUntil)
 {
     public static readonly KeyedResults<TResult> Empty = new([], TimeSpan.Zero);
+
+    /// <summary>Null before the first key at library level 2.</summary>
+    public KeyStarts? Starts { get; init; }
 }
 
 /// <summary>The keys with the same lifetime and feature level, oldest first. So they also expire in this order.</summary>
@@ -16,12 +19,16 @@ internal sealed record KeyQueue<TResult>(TimeSpan Lifetime, int FeatureLevel, Ke
 {
     public const int ChunkLength = 512;
 
+    /// <summary>Whether the last 32 bits of each hash are replaced by the <see cref="IdempotencyKey.Fingerprint"/>.</summary>
+    /// <remarks>The other 96 bits still identify a key, and so a fingerprint costs no memory.</remarks>
+    public bool HasFingerprints { get; init; }
+
     public KeyedResult<TResult> this[int index] => Chunks[(Start + index) / ChunkLength][(Start + index) % ChunkLength];
 }
 
 /// <summary>A key with its outcome. It needs no object of its own, because there may be millions.</summary>
 /// <param name="Upper">The upper half of the <see cref="IdempotencyKey.Hash"/>. A whole one would be aligned, which wastes space.</param>
-/// <param name="Lower">The lower half.</param>
+/// <param name="Lower">The lower half: see <see cref="KeyQueue{TResult}.HasFingerprints"/>.</param>
 /// <param name="AppliedAt">The elapsed time of its command.</param>
 internal readonly record struct KeyedResult<TResult>(ulong Upper, ulong Lower, TimeSpan AppliedAt, CompactOutcome<TResult> Outcome);
 

@@ -28,11 +28,13 @@ internal sealed class RaftMetrics
     /// <param name="getQueries">The source of the metrics of observed queries.</param>
     /// <param name="machineAlarms">The kinds of alarms that state machines have added.</param>
     /// <param name="getFeeds">Returns the number of subscribers of each feed.</param>
+    /// <param name="getOldestKeys">Returns the age of the oldest idempotency key of each state machine that has keys.</param>
     public RaftMetrics(
         IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, ITransport transport,
         Func<IEnumerable<OutboxMeasurement>>? measureOutboxes = null,
         Func<IEnumerable<(string MachineName, string Query, QueryCounters Counters)>>? getQueries = null,
-        IEnumerable<AlarmKind>? machineAlarms = null, Func<IEnumerable<(string MachineName, int Subscribers)>>? getFeeds = null)
+        IEnumerable<AlarmKind>? machineAlarms = null, Func<IEnumerable<(string MachineName, int Subscribers)>>? getFeeds = null,
+        Func<IEnumerable<(string MachineName, TimeSpan Age)>>? getOldestKeys = null)
     {
         var meter = meterFactory.Create(new MeterOptions(MeterName)
         {
@@ -68,11 +70,18 @@ internal sealed class RaftMetrics
         meter.CreateObservableUpDownCounter(
             "rxraft.feed.subscriber.count", MeasureFeeds, "{subscriber}",
             "Local and remote subscribers at this node, by rxraft.state_machine");
+        meter.CreateObservableGauge(
+            "rxraft.idempotency.oldest_key.age", MeasureOldestKeys, "s",
+            "Age of the oldest idempotency key, by rxraft.state_machine. A retry within this time gets the first result");
         if (transport is TcpTransport tcp) AddConnectionMetrics(meter, tcp, getState);
 
         IEnumerable<Measurement<long>> MeasureFeeds() =>
             from feed in getState() is null || getFeeds is null ? [] : getFeeds()
             select new Measurement<long>(feed.Subscribers, StateMachineTag(feed.MachineName));
+
+        IEnumerable<Measurement<double>> MeasureOldestKeys() =>
+            from key in getState() is null || getOldestKeys is null ? [] : getOldestKeys()
+            select new Measurement<double>(key.Age.TotalSeconds, StateMachineTag(key.MachineName));
     }
 
     private static void AddConnectionMetrics(Meter meter, TcpTransport transport, Func<NodeState?> getState)

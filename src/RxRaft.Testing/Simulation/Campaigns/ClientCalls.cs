@@ -69,7 +69,7 @@ internal sealed class ClientCalls<TState>
         {
             // The checks of the history then verify what IsRetrySafe promises.
             if (failure.IsRetrySafe) outcome = new RequestOutcome<object?>.Rejected(failure.Cause, failure.Message);
-            hasTimedOut = failure.TimeoutCause is not null;
+            hasTimedOut = failure.TimeoutCause is not null || failure.Cause == RejectionCause.IdempotencyKeyExpired;
         }
         catch (ResultLostException failure)
         {

@@ -76,7 +76,14 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
     private Key Encode(CommandKey key)
     {
         var knownTime = sender.Route.Connection?.ElapsedTicks ?? 0;
-        return new() { Text = key.Text, KnownTime = knownTime, CallAge = (Now - key.CallStart).Ticks };
+        return new()
+        {
+            Text = key.Text,
+            KnownTime = knownTime,
+            CallAge = (Now - key.CallStart).Ticks,
+            StartedAt = key.StartedAt,
+            Fingerprint = key.Fingerprint,
+        };
     }
 
     private ClientSession DecodeSession(Reply reply) =>

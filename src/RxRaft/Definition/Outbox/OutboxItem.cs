@@ -25,4 +25,7 @@ public sealed record OutboxItem<T>
 
     /// <summary>Names the system that gets the item: see <see cref="Outbox{T}.Add"/>. Null if none was named.</summary>
     public string? Receiver { get; init; }
+
+    /// <summary>Returns the key with the item's time. An RxRaft receiver never applies it twice, however late it is repeated.</summary>
+    public RequestKey ToRequestKey() => new(Key) { StartedAt = AddedAt };
 }

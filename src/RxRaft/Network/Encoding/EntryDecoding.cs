@@ -45,7 +45,7 @@ internal static class EntryDecoding
     private static LogEntry ReadEntry(this ByteReader bytes, LogIndex index, EntryRun previous)
     {
         var kind = (EntryKind)bytes.ReadByte();
-        if (kind is not (EntryKind.NextCommand or EntryKind.NextKeyedCommand))
+        if (kind is not (EntryKind.NextCommand or EntryKind.NextKeyedCommand or EntryKind.NextRetainedKeyCommand))
         {
             var payload = bytes.ReadPayload(kind);
             return new(new(new Term(bytes.ReadVarint()), index), payload);
@@ -61,7 +61,7 @@ internal static class EntryDecoding
     /// <summary>Reads the next entries as long as they can be packed behind a command; null if none can.</summary>
     private static PackedCommands? ReadPacked(this ByteReader bytes, Payload.Command first, int maxCount)
     {
-        var kind = first.Key is null ? EntryKind.NextCommand : EntryKind.NextKeyedCommand;
+        var kind = EntryEncoding.GetNextKind(first.Key);
         var (count, length) = bytes.MeasurePacked(kind, maxCount);
         if (count == 0) return null;
 
@@ -103,11 +103,12 @@ internal static class EntryDecoding
         EntryKind.Command => bytes.ReadCommand(TimeSpan.Zero, wallClock: 0, key: null),
         EntryKind.TimedCommand => bytes.ReadCommand(bytes.ReadTime(), bytes.ReadWallClock(), key: null),
         EntryKind.KeyedCommand => bytes.ReadCommand(bytes.ReadTime(), bytes.ReadWallClock(), bytes.ReadKey()),
+        EntryKind.RetainedKeyCommand => bytes.ReadCommand(bytes.ReadTime(), bytes.ReadWallClock(), bytes.ReadRetainedKey()),
         EntryKind.ClaimStream => bytes.ReadMessage(Proto.StreamClaim.Parser, StreamClaimEncoding.FromProto),
         EntryKind.OpenSession => bytes.ReadOpenSession(),
         EntryKind.OpenOrderedSession => bytes.ReadOpenSession() with { IsOrdered = true },
         EntryKind.Configure => new Payload.Configure(bytes.ReadMessage(Proto.Configuration.Parser, ConfigurationEncoding.FromProto)),
-        _ => throw bytes.CreateException($"an entry of kind {(int)kind}, not 0 to {(int)EntryKind.NextKeyedCommand}"),
+        _ => throw bytes.CreateException($"an entry of kind {(int)kind}, not 0 to {(int)EntryKind.NextRetainedKeyCommand}"),
     };
 
     private static Payload.Command ReadCommand(this ByteReader bytes, TimeSpan time, long wallClock, IdempotencyKey? key) =>
@@ -121,7 +122,16 @@ internal static class EntryDecoding
     private static byte[] CopyBlock(this ByteReader bytes) => bytes.ReadBlock().ToArray();
 
     private static IdempotencyKey? ReadKeyOf(this ByteReader bytes, EntryKind kind) =>
-        kind == EntryKind.NextKeyedCommand ? bytes.ReadKey() : null;
+        kind == EntryKind.NextCommand ? null : kind == EntryKind.NextKeyedCommand ? bytes.ReadKey() : bytes.ReadRetainedKey();
+
+    private static IdempotencyKey ReadRetainedKey(this ByteReader bytes) => bytes.ReadKey() with
+    {
+        Room = bytes.ReadVarint() is > 0 and <= int.MaxValue and var room
+            ? (int)room
+            : throw bytes.CreateException($"a key whose room is not 1 to {int.MaxValue}"),
+        Fingerprint = bytes.ReadUInt32(),
+        StartedAt = bytes.ReadWallClock(),
+    };
 
     private static IdempotencyKey ReadKey(this ByteReader bytes)
     {

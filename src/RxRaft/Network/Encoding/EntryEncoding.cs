@@ -25,6 +25,14 @@ internal static class EntryEncoding
             previous = buffer.WriteRun(Term.Zero, proposals[i].Payload, proposals[i].Packed, previous);
     }
 
+    /// <summary>Returns the kind of a command that continues the entry before it.</summary>
+    public static EntryKind GetNextKind(in IdempotencyKey? key) => key switch
+    {
+        null => EntryKind.NextCommand,
+        { Room: 0 } => EntryKind.NextKeyedCommand,
+        not null => EntryKind.NextRetainedKeyCommand,
+    };
+
     /// <returns>The last entry of the run; null if it is not a command.</returns>
     private static CommandHeader? WriteRun(
         this ByteWriter buffer, Term term, Payload payload, PackedCommands? packed, CommandHeader? previous)
@@ -83,7 +91,12 @@ internal static class EntryEncoding
 
     private static void Write(this ByteWriter buffer, Payload.Command command)
     {
-        var kind = command.Key is not null ? EntryKind.KeyedCommand : HasTimes(command) ? EntryKind.TimedCommand : EntryKind.Command;
+        var kind = command.Key switch
+        {
+            null => HasTimes(command) ? EntryKind.TimedCommand : EntryKind.Command,
+            { Room: 0 } => EntryKind.KeyedCommand,
+            not null => EntryKind.RetainedKeyCommand,
+        };
         buffer.Write(kind);
         if (kind != EntryKind.Command)
         {
@@ -99,7 +112,7 @@ internal static class EntryEncoding
 
     private static void WriteNextCommand(this ByteWriter buffer, IdempotencyKey? key, ReadOnlySpan<byte> bytes)
     {
-        buffer.Write(key is null ? EntryKind.NextCommand : EntryKind.NextKeyedCommand);
+        buffer.Write(GetNextKind(key));
         if (key is not null) buffer.Write(key.Value);
         buffer.WriteBlock(bytes);
     }
@@ -112,6 +125,11 @@ internal static class EntryEncoding
         buffer.Write(key.Lifetime);
         buffer.Write(key.KnownTime);
         buffer.Write(key.CallAge);
+        if (key.Room == 0) return;
+
+        buffer.WriteVarint((ulong)key.Room);
+        buffer.WriteUInt32(key.Fingerprint);
+        buffer.WriteVarint((ulong)key.StartedAt);
     }
 
     public static void Write(this ByteWriter buffer, RequestId request)

@@ -19,4 +19,10 @@ internal enum EntryKind : byte
 
     /// <summary>The same with an idempotency key.</summary>
     NextKeyedCommand = 11,
+
+    /// <summary>A <see cref="KeyedCommand"/> whose key has a room, a fingerprint and a start. From library level 2.</summary>
+    RetainedKeyCommand = 12,
+
+    /// <summary>A <see cref="NextKeyedCommand"/> with such a key.</summary>
+    NextRetainedKeyCommand = 13,
 }

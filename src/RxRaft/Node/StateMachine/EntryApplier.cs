@@ -57,8 +57,8 @@ internal sealed class EntryApplier<TState>(
 
     public ApplyContext Context => replicatedState.Context;
 
-    /// <summary>Returns the outcome of the command with an idempotency key; null if the key is unknown.</summary>
-    public RequestOutcome<RaftResult>? FindOutcome(UInt128 key) => replicatedState.Keys.Find(key);
+    /// <summary>Returns the answer to a command with a known idempotency key; null if the key is unknown.</summary>
+    public RequestOutcome<RaftResult>? FindOutcome(CommandKey key) => replicatedState.Keys.Find(key.Hash, key.Fingerprint);
 
     public IStateCopy Copy() =>
         new StateCopy<TState>(stateMachine, replicatedState.ReplicatedState, MaxVerifiedBytes) { MachineName = machineName };

@@ -7,59 +7,63 @@ namespace RxRaft;
 /// <summary>Measures the memory of the idempotency keys with their results, for <see cref="Limits.MaxIdempotencyBytes"/>.</summary>
 /// <remarks>
 /// Not thread-safe. Nodes may measure different sizes, but must all apply the same commands. So the size only lowers the
-/// <see cref="IdempotencyKey.MaxKeys"/> that this node writes into its proposals, and a known key still gets its result.
+/// <see cref="IdempotencyKey.MaxKeys"/> and the <see cref="IdempotencyKey.Room"/> that this node writes into its proposals.
 /// A result counts with all that it reaches, even if that is shared: a snapshot writes each result separately.
 /// </remarks>
-/// <param name="maxBytes">The limit.</param>
+/// <param name="maxBytes">The limit for young keys.</param>
+/// <param name="room">The limit for keeping older ones.</param>
 /// <param name="limit">Gets the number of keys that fit.</param>
-internal sealed class KeyMemory<TResult>(long maxBytes, KeyLimit limit)
+internal sealed class KeyMemory<TResult>(long maxBytes, KeyRoom room, KeyLimit limit)
 {
     /// <summary>A key in its queue and its index, with the slot for its result.</summary>
     private static readonly int KeyBytes = 52 + Math.Max(sizeof(long), Unsafe.SizeOf<TResult>());
 
     private readonly ObjectSizes objects = new();
-    private readonly Queue<int> sizes = [];     // of the latest keys, from the first one whose outcome has memory of its own
-    private long outcomeBytes;
+    private readonly LatestKeys young = new(), fitting = new();
     private long addedCount;
-    private int reportedCount;
+    private bool usesRoom;
 
     /// <summary>Counts the key of the command that was just applied, if it is new.</summary>
     public void OnApplied(KeyTable<TResult> keys, RequestOutcome<TResult> outcome, TimeSpan elapsedTime)
     {
         if (keys.AddedCount != addedCount) Add(Measure(outcome));
         addedCount = keys.AddedCount;
-        ReportCapacity(keys, elapsedTime);
+        ReportLimits(keys, elapsedTime);
     }
 
-    /// <summary>Notices the keys that have expired during entries without a key.</summary>
+    /// <summary>Notices the keys that have aged during entries without a key.</summary>
     public void OnBatchApplied(KeyTable<TResult> keys, TimeSpan elapsedTime)
     {
-        if (keys.Count != reportedCount) ReportCapacity(keys, elapsedTime);
+        if (!usesRoom) return;
+
+        ReportLimits(keys, elapsedTime);
+        limit.OldestAge = elapsedTime - keys.FindFirstTime();
     }
 
     /// <summary>Starts again with the keys of a snapshot.</summary>
     public void OnRestored(KeyTable<TResult> keys, TimeSpan elapsedTime)
     {
-        sizes.Clear();
-        (outcomeBytes, addedCount) = (0, keys.AddedCount);
+        young.KeepLatest(0);
+        fitting.KeepLatest(0);
+        addedCount = keys.AddedCount;
         foreach (var queue in keys.ToImmutable().Queues)
             for (var i = 0; i < queue.Count; i++) Add(Measure(queue[i].Outcome.Expand(queue.FeatureLevel)));
-        ReportCapacity(keys, elapsedTime);
+        OnBatchApplied(keys, elapsedTime);
     }
 
-    /// <summary>Reports how many keys of the current average size fit, at least 1.</summary>
-    private void ReportCapacity(KeyTable<TResult> keys, TimeSpan elapsedTime)
+    /// <remarks>Keys age in their order, except for a while after a change of their lifetime.</remarks>
+    private void ReportLimits(KeyTable<TResult> keys, TimeSpan elapsedTime)
     {
-        // Keys expire in their order, except for a while after a change of their lifetime.
-        while (sizes.Count > keys.Count) outcomeBytes -= sizes.Dequeue();
-        reportedCount = keys.Count;
+        fitting.KeepLatest(keys.Count);
+        while (fitting.Bytes > room.Share) fitting.KeepLatest(fitting.Count - 1);
+        limit.Room = fitting.Count < keys.Count ? Math.Max(1, fitting.Count) : int.MaxValue;
 
         // Far from the limit, the average of a few keys says little.
-        var bytes = outcomeBytes + (long)keys.Count * KeyBytes;
-        if (bytes <= maxBytes / 2) limit.Remove();
+        young.KeepLatest(keys.CountYoung(elapsedTime));
+        if (young.Bytes <= maxBytes / 2) limit.Remove();
         else limit.Set(GetCapacity(), duration: keys.GetLastExpiry() - elapsedTime);
 
-        int GetCapacity() => (int)Math.Clamp((double)maxBytes / bytes * keys.Count, 1, int.MaxValue);
+        int GetCapacity() => (int)Math.Clamp((double)maxBytes / young.Bytes * young.Count, 1, int.MaxValue);
     }
 
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(RequestOutcome<>.Failed))]
@@ -74,7 +78,31 @@ internal sealed class KeyMemory<TResult>(long maxBytes, KeyLimit limit)
 
     private void Add(int size)
     {
-        if (size > 0 || sizes.Count > 0) sizes.Enqueue(size);
-        outcomeBytes += size;
+        if (!usesRoom) room.Join();
+        usesRoom = true;
+        young.Add(size);
+        fitting.Add(size);
+    }
+
+    /// <summary>Adds up the memory of the latest keys.</summary>
+    private sealed class LatestKeys
+    {
+        private readonly Queue<int> sizes = [];     // from the first key whose outcome has memory of its own
+
+        public int Count { get; private set; }
+
+        public long Bytes { get; private set; }
+
+        public void Add(int outcomeBytes)
+        {
+            if (outcomeBytes > 0 || sizes.Count > 0) sizes.Enqueue(outcomeBytes);
+            Bytes += (long)KeyBytes + outcomeBytes;
+            Count++;
+        }
+
+        public void KeepLatest(int count)
+        {
+            for (; Count > count; Count--) Bytes -= (long)KeyBytes + (sizes.Count == Count ? sizes.Dequeue() : 0);
+        }
     }
 }

@@ -3,11 +3,12 @@ using System.Text;
 
 namespace RxRaft;
 
-/// <summary>Finds the feature levels of the commands of one type. Thread-safe.</summary>
+/// <summary>Finds the feature levels and the digests of the commands of one type. Thread-safe.</summary>
 internal sealed class CommandContract
 {
     private readonly ContractType commands;
     private readonly ContractPart command;
+    private readonly ulong nameDigest;
 
     /// <summary>The stored names of the parts in the command that can limit its levels, in UTF-8.</summary>
     private readonly byte[][] names;
@@ -17,6 +18,7 @@ internal sealed class CommandContract
     public CommandContract(ContractType commands, ContractPart command)
     {
         (this.commands, this.command) = (commands, command);
+        nameDigest = StableHash.Compute(command.Name);
         var parts = command.Type!.FindAllParts().ToList();
         FirstRemoval = parts.Append(command).Where(part => !part.IsMember).Min(part => part.Levels.Removed);
 
@@ -35,6 +37,14 @@ internal sealed class CommandContract
 
         var data = StoredData.InspectJson(bytes, commands, level: 1);
         return new(data.AddedPart?.Levels.Added ?? 1, data.RemovedPart);
+    }
+
+    /// <summary>Computes a digest that is the same for equal commands, also in another process or release.</summary>
+    /// <param name="bytes">The command, as this process has serialized it.</param>
+    public ulong ComputeDigest(ReadOnlySpan<byte> bytes)
+    {
+        var content = bytes[(bytes.IndexOf("\":"u8) + 2)..^1];      // it may be in another format than the name around it
+        return StableHash.Add(nameDigest, StoredData.Inspect(content, command.Type!, level: 1).Digest);
     }
 
     /// <summary>Saves parsing the JSON of most commands. A name may be hidden by an escape sequence.</summary>

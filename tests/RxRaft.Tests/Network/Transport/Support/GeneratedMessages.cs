@@ -193,5 +193,8 @@ internal static class GeneratedMessages
         {
             KnownTime = new((long)(number / 2)),
             CallAge = new((long)(number / 3)),
+            Room = number % 5 < 2 ? 0 : int.MaxValue - (int)(number % 7),
+            Fingerprint = number % 5 < 2 ? 0 : unchecked((uint)number),
+            StartedAt = number % 5 < 3 ? 0 : (long)(number % Payload.Command.MaxWallClock),
         };
 }
