@@ -44,7 +44,7 @@ public sealed class TypedCommandTests : IDisposable
         var vase = cluster.Await(house.ProposeAsync(Listing, "key"));
 
         Assert.Equal(vase, cluster.Await(house.ProposeAsync(Listing, "key")));
-        var refusal = Assert.Throws<ArgumentException>(() => cluster.Await(house.ProposeAsync(new Withdraw(vase), "key")));
+        var refusal = Assert.Throws<RaftRequestException>(() => cluster.Await(house.ProposeAsync(new Withdraw(vase), "key")));
         Assert.Contains("the Withdraw was not applied", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(Phase.Open, Assert.Single(cluster.Await(house.ReadStateAsync()).Lots.Values).Phase);
     }

@@ -84,6 +84,21 @@ public sealed class ShortageTests : VirtualCluster
     }
 
     [Fact]
+    public void Known_key_with_another_command_gets_no_result()
+    {
+        Start(RejectionCause.LowDiskSpace);
+        var client = AddReplica("a");
+        Propose(Leader, new Write("first"), "known");
+        RunShort(RejectionCause.LowDiskSpace);
+
+        foreach (var caller in new object[] { Follower, client })
+        {
+            var failure = Assert.Throws<RaftRequestException>(() => Propose(caller, new Write("second"), "known"));
+            Assert.Equal(RejectionCause.IdempotencyKeyReused, failure.Cause);
+        }
+    }
+
+    [Fact]
     public void Known_key_gets_its_earlier_result_when_there_is_no_room_for_a_session()
     {
         Start(RejectionCause.LowDiskSpace);

@@ -54,14 +54,14 @@ public class ReplicatedStateFormatTests
 
     [Theory]
     [InlineData(8)]
-    [InlineData(10)]
+    [InlineData(11)]
     public void Snapshot_of_another_version_is_rejected(byte version)
     {
         var bytes = Serialize(Sample);
         bytes[0] = version;
 
         Assert.Equal(
-            $"a snapshot has format 9; this one has {version}, and needs another version of RxRaft",
+            $"a snapshot has format 9 or 10; this one has {version}, and needs another version of RxRaft",
             Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
     }
 

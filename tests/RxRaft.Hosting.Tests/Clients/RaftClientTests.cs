@@ -205,7 +205,7 @@ public sealed class RaftClientTests
         await using var cluster = new ServingCluster(1).StartAll();
 
         await cluster.Connect().ProposeAsync(new Append("x", "a"), "key");
-        await cluster.Connect().ProposeAsync(new Append("x", "b"), "key");
+        await cluster.Connect().ProposeAsync(new Append("x", "a"), "key");
 
         Assert.Equal("a", await cluster.Connect().ReadAsync(GetValue.For("x")));
     }
@@ -226,7 +226,7 @@ public sealed class RaftClientTests
     public void Repetition_that_reaches_the_cluster_after_the_lifetime_of_its_key_is_not_applied_again()
     {
         var lifetime = TimeSpan.FromMilliseconds(200);
-        var cluster = new VirtualServingCluster(1, ProtocolOptions.Paper with { IdempotencyKeyLifetime = lifetime });
+        var cluster = new VirtualServingCluster(1, ProtocolOptions.Paper with { IdempotencyKeyLifetime = lifetime, HoldUpgrades = true });
         var transport = cluster.Members[0].Transport;
         var (serve, client) = (transport.Clients.Handler, cluster.Connect());
         cluster.Run(client.ProposeAsync(new Put("x", "")));
@@ -245,7 +245,7 @@ public sealed class RaftClientTests
     public void New_key_is_applied_after_the_cluster_has_forgotten_others()
     {
         var lifetime = TimeSpan.FromMilliseconds(100);
-        var cluster = new VirtualServingCluster(1, ProtocolOptions.Paper with { IdempotencyKeyLifetime = lifetime });
+        var cluster = new VirtualServingCluster(1, ProtocolOptions.Paper with { IdempotencyKeyLifetime = lifetime, HoldUpgrades = true });
         var client = cluster.Connect(options => options with { SilenceTimeout = MaxWait });       // no pings bring the time
         cluster.Run(client.ProposeAsync(new Append("x", "a"), "old"));
         cluster.Run(5 * lifetime);

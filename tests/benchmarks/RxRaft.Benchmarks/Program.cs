@@ -16,6 +16,7 @@ internal static class Program
             WarmUpEffect.CreateCommand(),
             StateCost.CreateCommand(),
             KeySize.CreateCommand(),
+            KeySoak.CreateCommand(),
             FailoverTime.CreateCommand(),
             FeedBenchmark.CreateCommand(),
             LockComparison.CreateCommand(),
@@ -29,6 +30,7 @@ internal static class Program
             Ablation.CreateTurnCommand(),
             DotNextProcesses.CreateNodeCommand(),
             WorkerServers.CreateNodeCommand(),
+            KeySoak.CreateVoterCommand(),
             LockServers.CreateVoterCommand(),
             LockComparison.CreateHolderCommand(),
         };

@@ -1,5 +1,6 @@
 using System.Linq;
 using System.Text;
+using System.Text.Json;
 
 namespace RxRaft;
 
@@ -9,6 +10,7 @@ internal sealed class CommandContract
     private readonly ContractType commands;
     private readonly ContractPart command;
     private readonly ulong nameDigest;
+    private readonly byte[] start;
 
     /// <summary>The stored names of the parts in the command that can limit its levels, in UTF-8.</summary>
     private readonly byte[][] names;
@@ -19,6 +21,7 @@ internal sealed class CommandContract
     {
         (this.commands, this.command) = (commands, command);
         nameDigest = StableHash.Compute(command.Name);
+        start = [.. "{\""u8, .. JsonEncodedText.Encode(command.Name).EncodedUtf8Bytes, .. "\":"u8];
         var parts = command.Type!.FindAllParts().ToList();
         FirstRemoval = parts.Append(command).Where(part => !part.IsMember).Min(part => part.Levels.Removed);
 
@@ -43,8 +46,11 @@ internal sealed class CommandContract
     /// <param name="bytes">The command, as this process has serialized it.</param>
     public ulong ComputeDigest(ReadOnlySpan<byte> bytes)
     {
-        var content = bytes[(bytes.IndexOf("\":"u8) + 2)..^1];      // it may be in another format than the name around it
-        return StableHash.Add(nameDigest, StoredData.Inspect(content, command.Type!, level: 1).Digest);
+        // The content may be in another format than the JSON with the name around it.
+        var data = bytes.StartsWith(start)
+            ? StoredData.Inspect(bytes[start.Length..^1], command.Type!, level: 1)
+            : StoredData.Inspect(bytes, ContractType.Custom, level: 1);
+        return StableHash.Add(nameDigest, data.Digest);
     }
 
     /// <summary>Saves parsing the JSON of most commands. A name may be hidden by an escape sequence.</summary>

@@ -18,44 +18,45 @@ public sealed class IdempotencyKeyTests
         cluster.Deploy(new OldAccount(), S1, S2, S3);
 
         Assert.Equal(1, cluster.Await(Deposit(cluster, S2, "first")));
-        var failure = Assert.Throws<CommandFailedException>(() => cluster.Await(Deposit(cluster, S3, "bad")));
+        var failure = Assert.Throws<CommandFailedException>(() => cluster.Await(Deposit(cluster, S3, "bad", amount: 0)));
         Assert.Equal(("System.ArgumentException", "nothing to deposit"), (failure.ExceptionType, failure.Message));
     }
 
-    [Theory]
-    [InlineData(9, 1)]
-    [InlineData(11, 2)]
-    public void Key_is_remembered_for_its_lifetime(int seconds, long balance)
+    [Fact]
+    public void Key_outlasts_its_lifetime_and_restarts()
     {
         using var cluster = Accounts.Start(new OldAccount(), ShortLived);
         cluster.Await(Deposit(cluster, S1, "key"));
+        cluster.RunFor(TimeSpan.FromSeconds(11));
+        for (var i = 0; i < 5; i++) cluster.Await(Deposit(cluster, S1, $"{i}"));
 
-        cluster.RunFor(TimeSpan.FromSeconds(seconds));
+        cluster.Deploy(new OldAccount(), S1, S2, S3);
 
-        Assert.Equal(balance, cluster.Await(Deposit(cluster, S2, "key")));
+        Assert.Equal(1, cluster.Await(Deposit(cluster, S2, "key")));
     }
 
     [Fact]
     public void Retry_of_an_isolated_node_is_not_applied_after_the_cluster_has_forgotten_the_key()
     {
-        using var cluster = Accounts.Start(new OldAccount(), ShortLived);
+        using var cluster = Accounts.Start(new OldAccount(), ShortLived with { Limits = new() { MaxIdempotencyKeys = 2 } });
         cluster.Await(Deposit(cluster, S1, "first"));
         cluster.Network.IsolateNode(S1);
         var isolated = Deposit(cluster, S1, "key");
         cluster.Await(Deposit(cluster, S2, "key"));
         cluster.RunFor(TimeSpan.FromSeconds(11));
+        foreach (var key in new[] { "replaces the first", "replaces the key" }) cluster.Await(Deposit(cluster, S2, key));
 
         cluster.Network.HealAll();
 
         Assert.Equal(RequestFailure.Unknown, Assert.Throws<RaftRequestException>(() => cluster.Await(isolated)).Failure);
-        Assert.Equal(2, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
+        Assert.Equal(4, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
     }
 
     /// <summary>The repetition is forwarded in time, but waits at a leader that is paused, and keeps its leadership.</summary>
     [Fact]
     public void Attempt_that_is_delayed_beyond_the_lifetime_is_not_applied_again()
     {
-        var settings = Accounts.FrequentSnapshots with { IdempotencyKeyLifetime = TimeSpan.FromMilliseconds(60) };
+        var settings = Accounts.FrequentSnapshots with { IdempotencyKeyLifetime = TimeSpan.FromMilliseconds(60), HoldUpgrades = true };
         using var cluster = Accounts.Start(new OldAccount(), settings);
         cluster.TryRunUntil(current => current.Leader is not null, TimeSpan.FromSeconds(5));
         var leader = cluster.Leader!.Value;
@@ -74,24 +75,25 @@ public sealed class IdempotencyKeyTests
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new OldAccount()) with
         {
-            CustomizeProtocol = (node, settings) => node == S2 ? ShortLived : settings,
+            CustomizeProtocol = (node, settings) => node == S2 ? ShortLived with { Limits = new() { MaxIdempotencyKeys = 1 } } : settings,
         };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         cluster.Await(Deposit(cluster, S2, "key"));
         cluster.Network.IsolateNode(S1);
         var repetition = Deposit(cluster, S1, "key");
         cluster.RunFor(TimeSpan.FromSeconds(11));
+        cluster.Await(Deposit(cluster, S2, "replaces the key"));
 
         cluster.Network.HealAll();
 
         Assert.Equal(RequestFailure.Unknown, Assert.Throws<RaftRequestException>(() => cluster.Await(repetition)).Failure);
-        Assert.Equal(1, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
+        Assert.Equal(2, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
     }
 
     [Fact]
     public void First_key_after_a_quiet_period_is_applied_without_a_backoff()
     {
-        using var cluster = Accounts.Start(new OldAccount(), ShortLived);
+        using var cluster = Accounts.Start(new OldAccount(), ShortLived with { HoldUpgrades = true });
         cluster.Await(Deposit(cluster, S1, "old"));
         cluster.RunFor(TimeSpan.FromSeconds(11));
         var start = cluster.Now;

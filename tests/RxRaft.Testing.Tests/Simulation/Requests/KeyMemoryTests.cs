@@ -78,6 +78,19 @@ public sealed class KeyMemoryTests : IDisposable
     }
 
     [Fact]
+    public void All_nodes_keep_the_same_old_keys_in_half_of_the_memory()
+    {
+        for (var key = 0; key < 8; key++)
+        {
+            Assert.True(IsAccepted(key));
+            cluster.RunFor(1.1 * Lifetime);
+        }
+
+        // Five fit. The latest command exceeds the room, because its result is measured only after it was proposed.
+        Assert.All(cluster.Nodes, node => Assert.Equal([2, 3, 4, 5, 6, 7], Enumerable.Range(0, 8).Where(key => IsKnown(node, key))));
+    }
+
+    [Fact]
     public async Task Result_that_a_command_without_a_key_has_allocated_counts_on_real_threads()
     {
         var members = ClusterConfiguration.Of(1);
@@ -108,6 +121,8 @@ public sealed class KeyMemoryTests : IDisposable
         cluster.RunFor(Lifetime / 2);
         Assert.Equal(100, results.Count(result => result.IsCompletedSuccessfully));
     }
+
+    private bool IsKnown(NodeId node, int key) => cluster.GetStateMachine<int>(node).Applier.FindOutcome(new($"{key}")) is not null;
 
     private bool IsAccepted(int key)
     {

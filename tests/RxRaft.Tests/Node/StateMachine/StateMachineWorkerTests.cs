@@ -126,7 +126,7 @@ public sealed class StateMachineWorkerTests
     {
         var (progress, scheduler) = (new StateMachineProgress(), ImmediateScheduler.Instance);
         var applier = new EntryApplier<Arr<string>>(
-            stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new()));
+            stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new(bytes: 0), new()));
         var dryRuns = new UpgradeDryRuns(snapshotScheduler, scheduler, report: _ => { });
         return new(new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, dryRuns);
     }

@@ -49,6 +49,7 @@ internal sealed class Orders
         Subscriptions.AddTo(shop, counts, IsIn);
         if (usesMails) AddMailRules();
         if (usesTimers) AddTimerRules();
+        if (!usesKeys && shop.Swarm.Seed % 2 == 0) _ = new LateRetries(shop, CreateLateOrder, IsIn);
     }
 
     /// <summary>Only an order can end a bug or correct the data.</summary>
@@ -145,14 +146,15 @@ internal sealed class Orders
         if (counts.OnResult(call, count) && command.HasMail) mails.Expect(order);
     }
 
+    private BookCommand.Place? CreateLateOrder() =>
+        IsQuiet ? null : new(++lastOrder, HasMail: false, HasReminder: false, bugs, correctsData);
+
     /// <summary>Like a caller that has not got the first answer.</summary>
     private async Task<long> PlaceTwiceAsync(IBookClient client, BookCommand.Place command)
     {
-        var (key, start, dataLosses) = ($"{command.Order}", shop.Swarm.Now, shop.DataLossCount);
+        var (key, dataLosses) = ($"{command.Order}", shop.DataLossCount);
         var attempt = client.ProposeAsync(command, key);
         await Task.WhenAny(attempt);
-        if (shop.Swarm.Now - start > ProtocolOptions.Default.IdempotencyKeyLifetime / 2) return await attempt;
-
         var count = await client.ProposeAsync(command, key);
         if (attempt.IsCompletedSuccessfully && dataLosses == shop.DataLossCount)
             shop.Swarm.Assert("a repeated key gets the same result", count == await attempt, $"order {key}");
