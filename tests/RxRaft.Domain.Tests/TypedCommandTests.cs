@@ -45,7 +45,7 @@ public sealed class TypedCommandTests : IDisposable
 
         Assert.Equal(vase, cluster.Await(house.ProposeAsync(Listing, "key")));
         var refusal = Assert.Throws<RaftRequestException>(() => cluster.Await(house.ProposeAsync(new Withdraw(vase), "key")));
-        Assert.Contains("the Withdraw was not applied", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(RejectionCause.IdempotencyKeyReused, refusal.Cause);
         Assert.Equal(Phase.Open, Assert.Single(cluster.Await(house.ReadStateAsync()).Lots.Values).Phase);
     }
 
