@@ -23,7 +23,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     /// <param name="select">Also gets the class of the command. It may throw only an <see cref="ArgumentException"/>.</param>
     /// <param name="onTimeout">With null, the first timeout ends the call.</param>
     public Task<T> Propose<T>(
-        TCommand value, string? idempotencyKey, Func<Type, TResult, T> select, TimeoutHandler? onTimeout,
+        TCommand value, CommandKey? idempotencyKey, Func<Type, TResult, T> select, TimeoutHandler? onTimeout,
         CancellationToken cancellationToken)
     {
         var call = new Call<T>(this, value!.GetType(), select, onTimeout) { CancellationToken = cancellationToken };
@@ -39,7 +39,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
         return call.Outcome;
     }
 
-    private void Start(ClientCommand<TResult> command, TCommand value, string? idempotencyKey)
+    private void Start(ClientCommand<TResult> command, TCommand value, CommandKey? idempotencyKey)
     {
         try
         {
@@ -159,8 +159,9 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
 
         public override void OnFailure(Exception failure)
         {
-            // The session has stored a rejection for a lease, so that excludes all attempts.
-            if (MayBeApplied && failure is RaftRequestException { Rejection: { Cause: not RejectionCause.LeaseEnded } rejected })
+            // Two rejections exclude all attempts: the key belongs to another command, or the session has stored the end of a lease.
+            var isCertain = failure is RaftRequestException { Cause: RejectionCause.IdempotencyKeyReused or RejectionCause.LeaseEnded };
+            if (MayBeApplied && !isCertain && failure is RaftRequestException { Rejection: { } rejected })
                 failure = RaftRequestException.ForRejectedRetry(rejected);
             LeaveSession();
             completion.SetFailure(failure);

@@ -23,14 +23,14 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
     private MonotonicTime Now => sender.Pool.Loop.Time;
 
     /// <remarks>The node that receives the command checks whether its feature level is active.</remarks>
-    public PreparedCommand Prepare(ICommand<TState> command, string? idempotencyKey)
+    public PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey)
     {
         var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
         var plain = stateMachine.CommandSerializer.ToPlain(bytes.Memory);
         return new(bytes.Memory, PreparedCommand.GetLevels(stateMachine, command, bytes.Span).Needed)
         {
             Level1Bytes = plain.Equals(bytes.Memory) ? null : plain.ToArray(),
-            Key = idempotencyKey is null ? null : new(idempotencyKey, Now),
+            Key = idempotencyKey is null ? null : idempotencyKey with { CallStart = Now },
         };
     }
 
@@ -86,7 +86,14 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
     private Key Encode(CommandKey key)
     {
         var knownTime = sender.Route.Connection?.ElapsedTicks ?? 0;
-        return new() { Text = key.Text, KnownTime = knownTime, CallAge = (Now - key.CallStart).Ticks };
+        return new()
+        {
+            Text = key.Text,
+            KnownTime = knownTime,
+            CallAge = (Now - key.CallStart).Ticks,
+            StartedAt = key.StartedAt,
+            Fingerprint = key.Fingerprint,
+        };
     }
 
     private ClientSession DecodeSession(Reply reply) =>

@@ -1,13 +1,16 @@
 using System.Linq;
 using System.Text;
+using System.Text.Json;
 
 namespace RxRaft;
 
-/// <summary>Finds the feature levels of the commands of one type. Thread-safe.</summary>
+/// <summary>Finds the feature levels and the digests of the commands of one type. Thread-safe.</summary>
 internal sealed class CommandContract
 {
     private readonly ContractType commands;
     private readonly ContractPart command;
+    private readonly ulong nameDigest;
+    private readonly byte[] start;
 
     /// <summary>The stored names of the parts in the command that can limit its levels, in UTF-8.</summary>
     private readonly byte[][] names;
@@ -17,6 +20,8 @@ internal sealed class CommandContract
     public CommandContract(ContractType commands, ContractPart command)
     {
         (this.commands, this.command) = (commands, command);
+        nameDigest = StableHash.Compute(command.Name);
+        start = [.. "{\""u8, .. JsonEncodedText.Encode(command.Name).EncodedUtf8Bytes, .. "\":"u8];
         var parts = command.Type!.FindAllParts().ToList();
         FirstRemoval = parts.Append(command).Where(part => !part.IsMember).Min(part => part.Levels.Removed);
 
@@ -35,6 +40,17 @@ internal sealed class CommandContract
 
         var data = StoredData.InspectJson(bytes, commands, level: 1);
         return new(data.AddedPart?.Levels.Added ?? 1, data.RemovedPart);
+    }
+
+    /// <summary>Computes a digest that is the same for equal commands, also in another process or release.</summary>
+    /// <param name="bytes">The command, as this process has serialized it.</param>
+    public ulong ComputeDigest(ReadOnlySpan<byte> bytes)
+    {
+        // The content may be in another format than the JSON with the name around it.
+        var data = bytes.StartsWith(start)
+            ? StoredData.Inspect(bytes[start.Length..^1], command.Type!, level: 1)
+            : StoredData.Inspect(bytes, ContractType.Custom, level: 1);
+        return StableHash.Add(nameDigest, data.Digest);
     }
 
     /// <summary>Saves parsing the JSON of most commands. A name may be hidden by an escape sequence.</summary>
