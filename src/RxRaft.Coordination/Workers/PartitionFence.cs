@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace RxRaft.Coordination;
 
-/// <summary>Names the ownership of a partition in a <see cref="Fence"/>, and checks it. Jobs and singleton services are partitions.</summary>
+/// <summary>Names a partition in a <see cref="Fence"/>, and checks its owner. Jobs and singleton services are partitions.</summary>
 internal static class PartitionFence
 {
     public static string GetResource(string group, int partition) => TextFormat.Invariant($"{partition}/{group}");

@@ -44,7 +44,7 @@ internal static class ReplicatedState
     private const int MaxMessageLength = 1_000;
 
     private const string LeaseEndedReason =
-        "the command has had no effect, because the lease of its work or lock has ended: stop that work, which another process may be doing";
+        "the command has had no effect, because the lease of its work or lock has ended: stop that work. Another process may have it";
 
     /// <summary>Creates the state before the first entry.</summary>
     public static ReplicatedState<TState, TResult> CreateInitial<TState, TCommand, TResult>(

@@ -20,7 +20,7 @@ internal sealed class SharedProposal<T>(Func<TimeoutHandler, Task<T>> propose) :
     private readonly Lock gate = new();
     private AsyncSubject<T> outcome = new();
 
-    /// <summary>That of the code that has created the command, or else of a subscriber. <c>Retry</c> subscribes outside that code.</summary>
+    /// <summary>That of the command's creator, or else of a subscriber. <c>Retry</c> subscribes outside their flow.</summary>
     private HeldLease? lease = LeaseScope.CurrentLease;
 
     private bool hasCall, wasSubscribedSinceTimeout;

@@ -110,7 +110,7 @@ public class StorageCorruptionExceptionTests
 
     [Theory]
     [InlineData(new byte[] { 9 }, "a record of kind 9, not 1 to 4")]
-    [InlineData(new byte[] { 2, 1, 0, 0, 0, 1, 2, (byte)EntryKind.ClockTick, 0, 1, 99 }, "an entry of kind 99, not 0 to 13")]
+    [InlineData(new byte[] { 2, 1, 0, 0, 0, 1, 2, (byte)EntryKind.ClockTick, 0, 1, 99 }, "an entry of kind 99, which is unknown here")]
     [InlineData(new byte[] { 2, 1, 3 }, "3 where 0 or 1 should be")]
     public void Message_names_the_valid_kinds(byte[] record, string problem)
     {

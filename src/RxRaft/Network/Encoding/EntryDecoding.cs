@@ -117,7 +117,7 @@ internal static class EntryDecoding
         EntryKind.OpenSession => bytes.ReadOpenSession(),
         EntryKind.OpenOrderedSession => bytes.ReadOpenSession() with { IsOrdered = true },
         EntryKind.Configure => new Payload.Configure(bytes.ReadMessage(Proto.Configuration.Parser, ConfigurationEncoding.FromProto)),
-        _ => throw bytes.CreateException($"an entry of kind {(int)kind}, not 0 to {(int)EntryKind.NextRetainedKeyCommand}"),
+        _ => throw bytes.CreateException($"an entry of kind {(int)kind}, which is unknown here"),
     };
 
     private static Payload.Command ReadCommand(this ByteReader bytes, TimeSpan time, long wallClock, IdempotencyKey? key) =>

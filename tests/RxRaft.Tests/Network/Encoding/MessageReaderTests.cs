@@ -80,7 +80,7 @@ public sealed class MessageReaderTests
     }
 
     [Theory]
-    [InlineData("01 63 01", 2, "an entry of kind 99, not 0 to 13")]
+    [InlineData("01 63 01", 2, "an entry of kind 99, which is unknown here")]
     [InlineData("7f 0001", 1, "127 items of at least 2 bytes, but only 2 bytes are left")]
     [InlineData("01 0001 00", 3, "1 bytes follow the last entry")]
     [InlineData("01 01 110101 09 616263 01", 6, "9 items of at least 1 bytes, but only 4 bytes are left")]

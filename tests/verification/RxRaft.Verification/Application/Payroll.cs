@@ -9,7 +9,7 @@ using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
 
-/// <summary>Commands that race with their timers, and holders of leases that propose after a pause. The only store is the cluster.</summary>
+/// <summary>Commands that race with their timers, and holders that propose after a pause. The only store is the cluster.</summary>
 internal sealed class Payroll(Swarm swarm)
 {
     private const string Leader = "leader work", Partition = "a partition", Singleton = "a singleton service", Lock = "a lock";
@@ -96,10 +96,11 @@ internal sealed class Payroll(Swarm swarm)
     private sealed class PartitionPayer(Payroll payroll, IServiceProvider services, RaftWorkers workers) : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => workers.Join("payers", partitions: 1).RunWhileOwnerAsync(
-            (partition, stop) => payroll.PayAsync(services, Partition, partition.FencingToken, stop, CancellationToken.None), stoppingToken);
+            (work, stop) => payroll.PayAsync(services, Partition, work.FencingToken, stop, CancellationToken.None), stoppingToken);
     }
 
-    private sealed class LockPayer(Payroll payroll, IServiceProvider services, RaftLockProvider locks, TimeProvider time) : BackgroundService
+    private sealed class LockPayer(Payroll payroll, IServiceProvider services, RaftLockProvider locks, TimeProvider time)
+        : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {

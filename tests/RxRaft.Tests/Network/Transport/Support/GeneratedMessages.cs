@@ -81,6 +81,8 @@ internal static class GeneratedMessages
             TimeSincePrevious = new(form is 3 or 4 ? (long)(number / 2) : 0),
             WallClock = form is 3 or 4 ? (long)(number % Payload.Command.MaxWallClock) : 0,
             Key = form >= 4 ? CreateKey(number) : null,
+            Timer = (bytes.Length % 8) switch { 1 => TimerKind.ElapsedTime, 2 => TimerKind.WallClock, _ => TimerKind.None },
+            Fences = bytes.Length % 8 == 3 ? [new("", "", (long)(number / 2)), new("workers", "0/größe", long.MaxValue)] : null,
         });
 
     public static readonly Gen<Payload> Register = Gen.Select(Request, Gen.Int[1, int.MaxValue], (request, maxSessions) =>
