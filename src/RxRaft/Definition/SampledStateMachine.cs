@@ -43,6 +43,13 @@ internal sealed class SampledStateMachine<TState> : StateMachineWrapper<TState>
         return execution.GetOutput();
     }
 
+    /// <remarks>A look-ahead that has changed the state may have removed its timer, whose entry then calls nothing but this.</remarks>
+    public override RaftTimer<TState>? GetNextTimer(TState state)
+    {
+        ThrowIfFaulty();
+        return base.GetNextTimer(state);
+    }
+
     public override TState UpgradeState(TState state, int featureLevel) =>
         Change(state, old => base.UpgradeState(old, featureLevel), nameof(UpgradeState));
 
