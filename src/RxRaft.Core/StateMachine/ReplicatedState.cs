@@ -166,6 +166,10 @@ internal static class ReplicatedState
     private static Option<RequestOutcome<TResult>> ApplyMetadata<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, ClusterMetadata metadata)
     {
+        // Level 1 removes expired keys only a few at a time, so nodes may differ in those that are left. They must not stay for days.
+        if (builder.LibraryLevel < KeyRules.LibraryLevel && metadata.LibraryLevel >= KeyRules.LibraryLevel)
+            builder.Keys.MakeRoom(builder.ElapsedTime, room: 0);
+
         builder.LibraryLevel = LibraryLevels.GetActive(metadata);
         var level = metadata.GetFeatureLevel(builder.MachineName);
         var isRestore = metadata.RestoreIndex == builder.LastApplied;

@@ -150,6 +150,21 @@ public class KeyRetentionTests
     }
 
     [Fact]
+    public void Upgrade_removes_all_keys_that_have_expired_at_library_level_1()
+    {
+        replica = replica with { LibraryLevel = 1 };
+        for (var key = 1; key <= 100; key++) Apply(new(Hash(key), Lifetime, maxKeys));
+        Wait(Lifetime + Tick);
+        Apply(key: null);
+        Assert.True(IsKnown(100));
+
+        var upgraded = ClusterConfiguration.Of(1) with { Metadata = ClusterMetadata.Empty with { LibraryLevel = 2 } };
+        replica = replica.Apply(new Payload.Configure(upgraded)).Replica;
+
+        Assert.False(IsKnown(100));
+    }
+
+    [Fact]
     public void Key_of_library_level_1_answers_any_fingerprint()
     {
         Apply(new(Hash(1), Lifetime, maxKeys));

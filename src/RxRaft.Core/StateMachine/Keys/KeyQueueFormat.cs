@@ -25,7 +25,8 @@ internal static class KeyQueueFormat<TResult>
 
     private const int FastQuality = 2, WindowBits = 16;
 
-    public static KeyQueue<TResult> Read(StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes, bool hasFingerprints = false)
+    public static KeyQueue<TResult> Read(
+        StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes, bool hasFingerprints = false)
     {
         var lifetime = new TimeSpan((long)ReadNumber(ref bytes));
         var queue = new IndexedKeyQueue<TResult>(lifetime, featureLevel: (int)ReadNumber(ref bytes), hasFingerprints);

@@ -43,7 +43,7 @@ internal static class KeyRules
     /// <summary>Creates the answer to another command with a known key. Its caller may be a stranger, so it has no result.</summary>
     public static RequestOutcome<TResult> RejectReuse<TResult>(RequestOutcome<TResult> first) =>
         new RequestOutcome<TResult>.Rejected(RejectionCause.IdempotencyKeyReused,
-            $"the idempotency key belongs to another command, which {(first.IsApplied ? "was applied" : "has failed")}. This one has had no "
+            $"the idempotency key belongs to another command, which {(first.IsApplied ? "was applied" : "has failed")}. This one had no "
             + "effect: give each operation its own key, or pass a RequestKey with a Fingerprint if its command differs between attempts");
 
     /// <summary>Converts a time to the unit of <see cref="IdempotencyKey.StartedAt"/>. The result is above 0.</summary>

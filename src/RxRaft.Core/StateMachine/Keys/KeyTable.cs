@@ -92,7 +92,8 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
     public void AddStart(IdempotencyKey key, TimeSpan now, long wallClock)
     {
         // The keys of library level 1 have no starts, but none of their operations began later than now.
-        starts ??= new KeyStarts(EstimateForgottenStart(now, wallClock), Latest: 0, []).Add(TimeSpan.Zero, wallClock, slack: default);
+        starts ??= new KeyStarts(EstimateForgottenStart(now, wallClock), Latest: 0, Lst<KeyStarts.Step>.Empty)
+            .Add(TimeSpan.Zero, wallClock, slack: TimeSpan.Zero);
 
         // The wall clock counts too, because another attempt of the operation may state a time where this one has none.
         starts = starts.Add(now, Math.Max(key.StartedAt, wallClock), slack: key.Lifetime / StepsPerLifetime);

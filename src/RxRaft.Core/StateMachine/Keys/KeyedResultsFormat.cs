@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Immutable;
 using static RxRaft.Protocol.SnapshotBytes;
 
 namespace RxRaft.Protocol;
@@ -44,11 +43,10 @@ internal static class KeyedResultsFormat
 
     private static void WriteStarts(IBufferWriter<byte> writer, KeyStarts starts)
     {
-        ImmutableArray<KeyStarts.Step> steps = [.. starts.Steps];
         WriteNumber(writer, (ulong)starts.Forgotten);
         WriteNumber(writer, (ulong)starts.Latest);
-        WriteNumber(writer, (ulong)steps.Length);
-        foreach (var step in steps)
+        WriteNumber(writer, (ulong)starts.Steps.Count);
+        foreach (var step in starts.Steps)
         {
             WriteNumber(writer, (ulong)step.From.Ticks);
             WriteNumber(writer, (ulong)step.Bound);
@@ -58,9 +56,9 @@ internal static class KeyedResultsFormat
     private static KeyStarts ReadStarts(ref SequenceReader<byte> bytes)
     {
         var (forgotten, latest) = ((long)ReadNumber(ref bytes), (long)ReadNumber(ref bytes));
-        var steps = ImmutableQueue<KeyStarts.Step>.Empty;
+        var steps = Lst<KeyStarts.Step>.Empty;
         for (var count = ReadNumber(ref bytes); count > 0; count--)
-            steps = steps.Enqueue(new(From: new((long)ReadNumber(ref bytes)), Bound: (long)ReadNumber(ref bytes)));
+            steps = steps.Add(new(From: new((long)ReadNumber(ref bytes)), Bound: (long)ReadNumber(ref bytes)));
         return new(forgotten, latest, steps);
     }
 }

@@ -70,7 +70,8 @@ internal sealed class KeySoak : ProcessCluster
         await host.StartAsync();
 
         var inputClosed = Task.Factory.StartNew(Console.In.ReadToEnd, TaskCreationOptions.LongRunning);
-        while (await Task.WhenAny(inputClosed, Task.Delay(ReportInterval)) != inputClosed)
+        using var timer = new PeriodicTimer(ReportInterval);
+        while (await Task.WhenAny(inputClosed, timer.WaitForNextTickAsync().AsTask()) != inputClosed)
             Console.Error.WriteLine(Describe((await host.Services.GetRequiredService<RaftOperations>().GetStatusAsync()).Node));
     }
 

@@ -31,7 +31,7 @@ internal sealed class LateRetries
         shop.AddJob(at, job => job.RepeatAsync(1, end => PlaceAndRepeatAsync(job, end)));
 
         // The time of a key counts on the cluster's wall clock, and this fault may reach a majority.
-        if (isScarce) shop.Add(Faults.WrongClock with { Weight = 0, TargetedWeight = 0 });
+        if (isScarce) shop.Remove(Faults.WrongClock);
     }
 
     private void ShortenKeys(RaftOptions options) => options.Protocol = options.Protocol with

@@ -97,6 +97,8 @@ internal sealed class Shop
     /// <summary>Adds faults to the swarm. Each replaces one with the same name.</summary>
     public void Add(params IEnumerable<Fault> added) => faults.AddRange(added);
 
+    public void Remove(Fault fault) => faults.Remove(fault);
+
     /// <summary>Lets the operator repair the unhealthy processes when an alarm comes.</summary>
     public void RepairProcessesAt(AlarmKind alarm) =>
         Add(faults.FindAll(one => one.Targets is not null).Select(one => one with { Alarms = [.. one.Alarms, alarm] }));
