@@ -43,6 +43,9 @@ internal static class ReplicatedState
 {
     private const int MaxMessageLength = 1_000;
 
+    private const string LeaseEndedReason =
+        "the command has had no effect, because the lease of its work or lock has ended: stop that work. Another process may have it";
+
     /// <summary>Creates the state before the first entry.</summary>
     public static ReplicatedState<TState, TResult> CreateInitial<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine) =>
@@ -85,9 +88,11 @@ internal static class ReplicatedState
 
     /// <summary>Applies the next entry and changes the builder.</summary>
     /// <returns>The outcome for the client if the entry is a command.</returns>
+    /// <param name="hasLostLease">Whether a state machine has ended a lease that the entry needs. That of a leader is checked here.</param>
     /// <exception cref="InvariantViolationException">The entry is not the next one.</exception>
     public static Option<RequestOutcome<TResult>> Apply<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, LogEntry entry)
+        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, LogEntry entry,
+        bool hasLostLease = false)
     {
         Require(entry.Index == builder.LastApplied.Next, "entries are applied in order, each once (§3.5)");
 
@@ -95,8 +100,10 @@ internal static class ReplicatedState
         AdvanceClocks(builder, entry.Payload);
         return entry.Payload switch
         {
-            Payload.Command command =>
-                ApplyOnce(stateMachine, builder, command.Request, command.FirstUnanswered, command.Key, command.Bytes),
+            Payload.Command { Timer: not TimerKind.None } timer => FireTimer(stateMachine, builder, timer),
+            Payload.Command command => ApplyOnce(
+                stateMachine, builder, command.Request, command.FirstUnanswered, command.Key, command.Bytes,
+                isFenced: hasLostLease || IsFromOtherTerm(command, entry.Term)),
             Payload.OpenSession openSession => OpenSession(builder, openSession),
             Payload.ClaimStream claim => ClaimStream(builder, claim),
             Payload.Configure configure => ApplyMetadata(stateMachine, builder, configure.Configuration.Metadata),
@@ -112,7 +119,7 @@ internal static class ReplicatedState
         (builder.LastApplied, builder.Term) = (builder.LastApplied.Next, term);
         builder.AdvanceClock(TimeSpan.Zero);
         var request = PackedCommands.GetRequest(first, number);
-        return ApplyOnce(stateMachine, builder, request, first.FirstUnanswered, packed.GetKey(number), packed[number]);
+        return ApplyOnce(stateMachine, builder, request, first.FirstUnanswered, packed.GetKey(number), packed[number], isFenced: false);
     }
 
     /// <summary>Passes the next entries, which are for another state machine. All state machines of a log share its clocks.</summary>
@@ -166,6 +173,10 @@ internal static class ReplicatedState
     private static Option<RequestOutcome<TResult>> ApplyMetadata<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, ClusterMetadata metadata)
     {
+        // Level 1 removes expired keys only a few at a time, so nodes may differ in those that are left. They must not stay for days.
+        if (builder.LibraryLevel < KeyRules.LibraryLevel && metadata.LibraryLevel >= KeyRules.LibraryLevel)
+            builder.Keys.MakeRoom(builder.ElapsedTime, room: 0);
+
         builder.LibraryLevel = LibraryLevels.GetActive(metadata);
         var level = metadata.GetFeatureLevel(builder.MachineName);
         var isRestore = metadata.RestoreIndex == builder.LastApplied;
@@ -207,9 +218,30 @@ internal static class ReplicatedState
         return None;
     }
 
+    /// <summary>Applies the timer that is due at this entry. Commands since the leader's search may have cancelled or changed it.</summary>
+    /// <remarks>
+    /// To skip each entry whose command is not the expected one would starve a timer whose command changes with every other command.
+    /// </remarks>
+    private static Option<RequestOutcome<TResult>> FireTimer<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command entry)
+    {
+        if (builder.FeatureLevel < stateMachine.MinFeatureLevel) stateMachine.RequireFeatureLevel(builder.FeatureLevel);
+        if (stateMachine.FindDueTimer(builder.State, entry.Timer, builder.Context, entry.Bytes) is not { } command) return None;
+
+        builder.LastTimerCommand = command;
+        return ApplyCommand(stateMachine, builder, command);
+    }
+
+    private static bool IsFromOtherTerm(Payload.Command command, Term term)
+    {
+        foreach (var fence in command.Fences.AsSpan())
+            if (fence.IsOfOtherTerm(term)) return true;
+        return false;
+    }
+
     private static Option<RequestOutcome<TResult>> ApplyOnce<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
-        RequestId request, ulong firstUnanswered, IdempotencyKey? key, ReadOnlyMemory<byte> command)
+        RequestId request, ulong firstUnanswered, IdempotencyKey? key, ReadOnlyMemory<byte> command, bool isFenced)
     {
         var (id, sequence) = request;
         ActiveSession<TResult>? session = null;
@@ -221,6 +253,14 @@ internal static class ReplicatedState
 
             // Not final, because the network may have delivered another copy of this attempt, which arrives in the right order.
             if (session.IsEarly(sequence)) return new RequestOutcome<TResult>.Unknown();
+        }
+
+        // A known key still gets its result. The session keeps the rejection, so that it is final. The key stays free for the next holder.
+        if (isFenced && (key is null || builder.Keys.Find(key.Value.Hash, key.Value.Fingerprint) is null))
+        {
+            var rejection = new RequestOutcome<TResult>.Rejected(RejectionCause.LeaseEnded, LeaseEndedReason);
+            session?.Add(builder.LastApplied, sequence, firstUnanswered, rejection);
+            return rejection;
         }
 
         // Not final: the client may only have known an old time. It learns the current one from this entry.
@@ -238,20 +278,11 @@ internal static class ReplicatedState
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
         IdempotencyKey key, ReadOnlyMemory<byte> command)
     {
-        if (builder.Keys.Find(key.Hash) is { } first) return first;
-
-        if (IsTooLate(builder, key, key.KnownTime))
-            return new RequestOutcome<TResult>.Rejected(RejectionCause.IdempotencyKeyExpired,
-                "the cluster may have forgotten the idempotency key since the call began: do not repeat the request");
-
-        // To make room, an old key would have to be removed early, and its command could then be applied twice.
-        if (builder.Keys.Count >= key.MaxKeys)
-            return new RequestOutcome<TResult>.Rejected(RejectionCause.TooManyIdempotencyKeys,
-                TextFormat.Invariant($"MaxIdempotencyKeys and MaxIdempotencyBytes allow {key.MaxKeys} keys, and all are in use: ")
-                + "retry later, raise the limit, return smaller results, or shorten IdempotencyKeyLifetime");
+        if (builder.Keys.Find(key.Hash, key.Fingerprint) is { } known) return known;
+        if (KeyRules.FindRejection(builder.Keys, key, builder.Context) is { } rejection) return rejection;
 
         var outcome = ApplyCommand(stateMachine, builder, command);
-        builder.Keys.Add(key, builder.ElapsedTime, builder.FeatureLevel, outcome.WithoutException());
+        KeyRules.Remember(builder.Keys, key, builder.Context, outcome.WithoutException());
         return outcome;
     }
 

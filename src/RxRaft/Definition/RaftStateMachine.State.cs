@@ -73,6 +73,9 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// <summary>The state machine of the application, without the checks and simulated faults around it.</summary>
     internal virtual RaftStateMachine<TState> Unwrapped => this;
 
+    /// <inheritdoc cref="IStateMachine{TState}.GrantsLeases"/>
+    internal virtual bool GrantsLeases => false;
+
     internal sealed override Type ApplicationType => Unwrapped.GetType();
 
     Type IStateMachine<TState>.ApplicationType => ApplicationType;
@@ -148,13 +151,14 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     public virtual TState ApplyRestore(TState state, bool isClone, ApplyContext context) => state;
 
     /// <summary>Returns the command that is due next, and when. By default null: there is no timer.</summary>
-    /// <param name="state">The leader's latest state. The result must depend on nothing else.</param>
+    /// <param name="state">The result must depend on nothing else.</param>
     /// <remarks>
     /// <para>
-    /// The leader proposes the command when it is due, and never earlier. It may be applied late or twice, also after a command that has
-    /// made it needless, so <see cref="Apply"/> must check what is due. After it, this method must return a later timer or null: otherwise
-    /// the leader backs off, and raises <see cref="AlarmKind.TimerStuck"/>. Timers that fell due without a leader fire in their order. A
-    /// timer that keeps setting itself to "now" is slowed to one command a second, and raises that alarm too.
+    /// When a timer is due, the leader appends an entry. There every node calls this method, and applies the command if it is still due.
+    /// So it must be deterministic, like <see cref="Apply"/>, also among equal deadlines, and a change needs a new feature level. After the
+    /// command, it must return a later timer or null: otherwise the leader backs off, and raises <see cref="AlarmKind.TimerStuck"/>. Timers
+    /// that fell due without a leader fire in their order. A timer that keeps setting itself to "now" is slowed to one command a second,
+    /// and raises that alarm too.
     /// </para>
     /// <para>
     /// Runs on the thread that applies commands, after each batch of them, so it must be quick: take the first item of a sorted collection.
@@ -211,9 +215,17 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
         return GetNextTimer(state);
     }
 
+    ReadOnlyMemory<byte>? IStateMachine<TState, ICommand<TState>, RaftResult>.FindDueTimer(
+        TState state, TimerKind clock, ApplyContext context, ReadOnlyMemory<byte> expected) =>
+        DueTimerCommand.Find(this, state, clock, context, expected);
+
     CommandLevels IStateMachine<TState>.GetLevels(ICommand<TState> command, ReadOnlySpan<byte> bytes) => GetLevels(command, bytes);
 
     bool IStateMachine<TState>.IsEssential(ICommand<TState> command) => IsEssential(command);
+
+    bool IStateMachine<TState>.GrantsLeases => Unwrapped.GrantsLeases;
+
+    bool IStateMachine<TState>.HoldsLease(TState state, Fence fence) => Unwrapped.HoldsLease(state, fence);
 
     ISerializer<T>? ISerializerSource.CreateSerializer<T>() => CreateSerializer<T>();
 
@@ -240,6 +252,9 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     /// <inheritdoc cref="IStateMachine{TState}.IsEssential"/>
     internal bool IsEssential(ICommand<TState> command) => commands[command.GetType()].FreesMemory || FreesMemory(command);
+
+    /// <inheritdoc cref="IStateMachine{TState}.HoldsLease"/>
+    internal virtual bool HoldsLease(TState state, Fence fence) => false;
 
     internal sealed override T Accept<T>(IStateMachineVisitor<T> visitor) => visitor.Visit(this);
 

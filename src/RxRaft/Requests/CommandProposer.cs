@@ -45,6 +45,8 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
         {
             requests.ThrowIfClosed(command.CancellationToken);
             command.Prepared = channel.Prepare(value, idempotencyKey);
+            if (channel.UsesFences && LeaseScope.FindLeases(command.CancellationToken) is { } leases)
+                command.Prepared = command.Prepared with { Leases = leases };
             command.Deadline = requests.CreateDeadline();
             Attempt(command);
         }
@@ -157,7 +159,9 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
 
         public override void OnFailure(Exception failure)
         {
-            if (MayBeApplied && failure is RaftRequestException { Rejection: { } rejected })
+            // Two rejections exclude all attempts: the key belongs to another command, or the session has stored the end of a lease.
+            var isCertain = failure is RaftRequestException { Cause: RejectionCause.IdempotencyKeyReused or RejectionCause.LeaseEnded };
+            if (MayBeApplied && !isCertain && failure is RaftRequestException { Rejection: { } rejected })
                 failure = RaftRequestException.ForRejectedRetry(rejected);
             LeaveSession();
             completion.SetFailure(failure);

@@ -10,6 +10,9 @@ namespace RxRaft;
 /// <summary>Makes single attempts of the commands, sessions and claims of remote clients. Thread-safe.</summary>
 internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, ServedMachine<TState> machine)
 {
+    /// <summary>Every node checks each of them.</summary>
+    private const int MaxLeases = 1_000;
+
     private readonly CommandAdmission<TState>? admit = node.Definition.Admit;
 
     /// <summary>One delegate for all commands.</summary>
@@ -32,13 +35,13 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         }
 
         var createReply = scope.Client.ReadsExactJson ? CreateExactReply : CreatePlainReply;
+        var prepared = (PreparedCommand)accepted;
         if (command.Session is null)
         {
-            AnswerFromKey(command.Key.Text, target, createReply, cancellationToken);
+            AnswerFromKey(prepared.Key!, target, createReply, cancellationToken);
             return Task.CompletedTask;
         }
 
-        var prepared = (PreparedCommand)accepted;
         if (!IsOwn(command.Session) || prepared.NeedsCurrentLevels(node.State, node.MachineName))
             return CheckAgainAndEnqueueAsync(command, prepared, target, createReply, cancellationToken);
 
@@ -78,14 +81,18 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
     private static string? FindMalformedField(Command command)
     {
         if (command is { Session: null, Key.Text.Length: > 0 }) return null;
+        if (command.Leases.Count > MaxLeases) return $"the command depends on more than {MaxLeases} leases: link fewer locks to its token";
         if (command.Session is not { Id: > 0 }) return "the command has no session: open one first";
         if (command.FirstUnanswered == 0 || command.FirstUnanswered > command.Sequence || command.Sequence > long.MaxValue)
             return $"sequence is {command.Sequence} and first_unanswered {command.FirstUnanswered}: "
                 + "it must hold that 1 <= first_unanswered <= sequence < 2^63";
-        return command.Key is { Text: "" } or { KnownTime: < 0 } or { CallAge: < 0 }
-            ? "the idempotency key is empty, or one of its times is negative"
+        return command.Key is { Text: "" } or { KnownTime: < 0 } or { CallAge: < 0 } or { StartedAt: < 0 or > Payload.Command.MaxWallClock }
+            ? "the idempotency key is empty, or one of its times is negative or after the year 9999"
             : null;
     }
+
+    private static CommandKey? Decode(Key? key) =>
+        key is null ? null : new(key.Text) { StartedAt = key.StartedAt, Fingerprint = key.Fingerprint };
 
     private Either<Rejected, PreparedCommand> Accept(Command command, RequestScope scope)
     {
@@ -110,7 +117,9 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
     /// <remarks>The client's level counts, too. In a format other than JSON, an old node may read a new value without an error.</remarks>
     private Either<Rejected, PreparedCommand> Prepare(Command command, RequestScope scope)
     {
-        if (command.FeatureLevel > node.StateMachine.MaxFeatureLevel) return new PreparedCommand(Bytes: default, command.FeatureLevel);
+        var key = Decode(command.Key);
+        if (command.FeatureLevel > node.StateMachine.MaxFeatureLevel)
+            return new PreparedCommand(Bytes: default, command.FeatureLevel) { Key = key };
 
         try
         {
@@ -127,7 +136,9 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
 
             var prepared = PreparedCommand.Create(node.StateMachine, value, machine.Requests.Queue, source: bytes)
                 .AllowLevel1(node.StateMachine.CommandSerializer, node.State);
-            return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
+            if (key is not null) key = key with { Fingerprint = key.GetFingerprint(node.StateMachine, value, prepared.Bytes.Span) };
+            var level = Math.Max(prepared.FeatureLevel, command.FeatureLevel);
+            return prepared with { FeatureLevel = level, Key = key, Leases = ReadLeases(command) };
         }
         catch (Exception failure) when (failure.GetBaseException() is OutOfMemoryException)
         {
@@ -139,6 +150,11 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
                 $"{node.Id} cannot read the command; if it is new, it needs a feature level: {Handshake.SanitizeForLog(failure.Message)}");
         }
     }
+
+    /// <remarks>A client sends only the leases of this cluster.</remarks>
+    private HeldLease[]? ReadLeases(Command command) => command.Leases.Count == 0
+        ? null
+        : [.. command.Leases.Select(one => new HeldLease(new(one.Machine, one.Resource, one.Token), () => new(machine.ClusterIdentity)))];
 
     /// <remarks>A client that still supports a dropped level may send members that this program has deleted. These are skipped.</remarks>
     private ICommand<TState>? Read(ReadOnlyMemory<byte> bytes, ClientVersion client) =>
@@ -186,9 +202,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         }
 
         var request = new RequestId(new(command.Session.Id), command.Sequence);
-        IdempotencyKey? key = command.Key is { } sent
-            ? PreparedCommand.CreateKey(sent.Text, node.State.Options, node.KeyCapacity, new(sent.KnownTime), new(sent.CallAge))
-            : null;
+        var key = prepared.Key?.ForAttempt(node.State, node.KeyLimit, new(command.Key.KnownTime), new(command.Key.CallAge));
         var attempt = new RemoteCommand<RaftResult>(request, target, createReply)
         {
             Deadline = machine.Requests.CreateDeadline(),
@@ -196,15 +210,16 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
             Latency = node.Telemetry?.ProposalLatency?.Start(),
         };
         if (node.Telemetry is { MeasuresProposals: true } telemetry) _ = telemetry.MeasureProposalAttempt(attempt.ObserveAttempt);
-        if (node.Shortages.TryEnd(attempt, prepared.IsEssential, command.Key?.Text, machine.Requests)) return;
+        if (node.Shortages.TryEnd(attempt, prepared.IsEssential, prepared.Key, machine.Requests)) return;
 
-        var payload = new Payload.Command(request, command.FirstUnanswered, prepared.GetBytes(node.State)) { Key = key };
+        var fences = prepared.GetFences(node.State);
+        var payload = new Payload.Command(request, command.FirstUnanswered, prepared.GetBytes(node.State)) { Key = key, Fences = fences };
         machine.Requests.Enqueue(attempt, payload);
     }
 
     /// <summary>Serves a client that could open no session because of a shortage.</summary>
     private void AnswerFromKey(
-        string key, ReplyTarget target, Func<RequestOutcome<RaftResult>, Reply> createReply, CancellationToken cancellationToken)
+        CommandKey key, ReplyTarget target, Func<RequestOutcome<RaftResult>, Reply> createReply, CancellationToken cancellationToken)
     {
         var attempt = new RemoteCommand<RaftResult>(request: default, target, createReply)
         {

@@ -18,6 +18,8 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
 
     public MonotonicTime CoarseTime => Now;
 
+    public bool UsesFences { get; } = !stateMachine.GrantsLeases;
+
     private MonotonicTime Now => sender.Pool.Loop.Time;
 
     /// <remarks>The node that receives the command checks whether its feature level is active.</remarks>
@@ -68,15 +70,30 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
         {
             message.Session = new() { ClusterIdentity = session.ClusterIdentity, Id = session.Id.Value };
             (message.Sequence, message.FirstUnanswered) = (command.GetOrCreateRequest().Sequence, session.FirstUnanswered);
+            if (command.Prepared.Leases is { } leases) AddFences(message, leases, new(session.ClusterIdentity));
         }
 
         sender.Send(new() { Command = message }, decodeResult, command);
     }
 
+    /// <remarks>The session decides the cluster: in any other one, the command has no effect.</remarks>
+    private static void AddFences(Command message, HeldLease[] leases, ClusterIdentity cluster)
+    {
+        foreach (var (machine, resource, token) in HeldLease.GetFences(leases, cluster) ?? [])
+            message.Leases.Add(new LeaseCondition { Machine = machine, Resource = resource, Token = token });
+    }
+
     private Key Encode(CommandKey key)
     {
         var knownTime = sender.Route.Connection?.ElapsedTicks ?? 0;
-        return new() { Text = key.Text, KnownTime = knownTime, CallAge = (Now - key.CallStart).Ticks };
+        return new()
+        {
+            Text = key.Text,
+            KnownTime = knownTime,
+            CallAge = (Now - key.CallStart).Ticks,
+            StartedAt = key.StartedAt,
+            Fingerprint = key.Fingerprint,
+        };
     }
 
     private ClientSession DecodeSession(Reply reply) =>

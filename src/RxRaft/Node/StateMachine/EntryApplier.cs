@@ -57,8 +57,8 @@ internal sealed class EntryApplier<TState>(
 
     public ApplyContext Context => replicatedState.Context;
 
-    /// <summary>Returns the outcome of the command with an idempotency key; null if the key is unknown.</summary>
-    public RequestOutcome<RaftResult>? FindOutcome(UInt128 key) => replicatedState.Keys.Find(key);
+    /// <summary>Returns the answer to a command with a known idempotency key; null if the key is unknown.</summary>
+    public RequestOutcome<RaftResult>? FindOutcome(CommandKey key) => replicatedState.Keys.Find(key.Hash, key.Fingerprint);
 
     public IStateCopy Copy() =>
         new StateCopy<TState>(stateMachine, replicatedState.ReplicatedState, MaxVerifiedBytes) { MachineName = machineName };
@@ -86,14 +86,16 @@ internal sealed class EntryApplier<TState>(
         });
     }
 
-    public Input.ApplyStopped? Apply(EntryRun run)
+    public bool HoldsLease(Fence fence) => stateMachine.HoldsLease(State, fence);
+
+    public Input.ApplyStopped? Apply(EntryRun run, bool hasLostLease = false)
     {
         var allocatedBefore = Time.AllocatedBytes;
         var takesSample = Meter is not null && run.First.Payload is Payload.Command;
         for (var offset = 0; offset < run.Count && stopped is null; offset++)
         {
             var before = State;
-            ApplyAndAnswer(run, offset);
+            ApplyAndAnswer(run, offset, hasLostLease);
             if (takesSample && random.Next(++commands.Count) == 0) commands = (commands.Count, before, State);
         }
 
@@ -164,13 +166,13 @@ internal sealed class EntryApplier<TState>(
     }
 
     /// <summary>Applies an entry, publishes its state, and only then answers its client, which thus never sees an older state.</summary>
-    private void ApplyAndAnswer(EntryRun run, int offset)
+    private void ApplyAndAnswer(EntryRun run, int offset, bool hasLostLease)
     {
         var index = run.First.Index + offset;
         feed?.OnApplying();
         progress.OnStarted(StateMachineActivity.Applying, index);
         var hasKey = offset == 0 ? run.First.Payload is Payload.Command { Key: not null } : run.Packed!.HasKeys;
-        var outcome = ApplyEntry(run, offset);
+        var outcome = ApplyEntry(run, offset, hasLostLease);
         if (stopped is not null) return;
 
         if (hasKey && outcome.Case is RequestOutcome<RaftResult> keyed)
@@ -178,13 +180,13 @@ internal sealed class EntryApplier<TState>(
         progress.ElapsedTime = replicatedState.ElapsedTime;
         AppliedCommand<RaftResult>? command = null;
         if (replicatedState.LastCommand == replicatedState.LastApplied && outcome.Case is RequestOutcome<RaftResult>.Applied(var result))
-            command = new(index, run.GetCommandBytes(offset), result, replicatedState.Context.WallClock.UtcTicks);
+            command = new(index, GetAppliedBytes(run, offset), result, replicatedState.Context.WallClock.UtcTicks);
         feed?.OnApplied(command, new(run.First.Term, index), State, isConfiguration: run.First.Payload is Payload.Configure);
         states.OnNext((index, State));
         if (requests.Count > 0) AnswerRequest(run, offset, outcome);        // followers usually have no waiting clients
     }
 
-    private Option<RequestOutcome<RaftResult>> ApplyEntry(EntryRun run, int offset)
+    private Option<RequestOutcome<RaftResult>> ApplyEntry(EntryRun run, int offset, bool hasLostLease)
     {
         try
         {
@@ -193,9 +195,9 @@ internal sealed class EntryApplier<TState>(
                 ? InvariantScope.EnterAt(configuration.Metadata.LibraryLevel)
                 : default;
             var outcome = offset == 0
-                ? stateMachine.Apply(replicatedState, run.First)
+                ? stateMachine.Apply(replicatedState, run.First, hasLostLease)
                 : stateMachine.ApplyPacked(replicatedState, run.First.Term, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);
-            if (outcome.Case is RequestOutcome<RaftResult>.Failed { Exception: { } exception }) ReportFailure(run[offset], exception);
+            if (outcome.Case is RequestOutcome<RaftResult>.Failed { Exception: { } exception }) ReportFailure(run, offset, exception);
             return outcome;
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
@@ -205,10 +207,19 @@ internal sealed class EntryApplier<TState>(
         }
     }
 
-    private void ReportFailure(LogEntry entry, Exception exception)
+    /// <summary>Returns the command that was just applied. That of a timer can differ from the one in its entry.</summary>
+    private ReadOnlyMemory<byte> GetAppliedBytes(EntryRun run, int offset) =>
+        offset == 0 && run.First.Payload is Payload.Command { Timer: not TimerKind.None }
+            ? replicatedState.LastTimerCommand
+            : run.GetCommandBytes(offset);
+
+    private void ReportFailure(EntryRun run, int offset, Exception exception)
     {
-        earlyUse.OnFailure(exception, State, ((Payload.Command)entry.Payload).Bytes, replicatedState.Context);
+        var command = (Payload.Command)run[offset].Payload with { Bytes = GetAppliedBytes(run, offset) };
+        earlyUse.OnFailure(exception, State, command.Bytes, replicatedState.Context);
         if (failureLimit.Count(clock.Now) is not { } omittedCount) return;
+
+        var entry = run[offset] with { Payload = command };
         failedCommands = failedCommands.Add(ApplyReports.ForFailedCommand(entry, exception, omittedCount));
     }
 

@@ -26,7 +26,7 @@ internal static class ObserverGuard
         {
             ArgumentNullException.ThrowIfNull(observer);
             var subscription = new SingleAssignmentDisposable();
-            subscription.Disposable = source.Subscribe(new GuardedObserver<T>(observer, subscription, report));
+            subscription.Disposable = source.Subscribe(new GuardedObserver<T>(LeaseScope.Bind(observer), subscription, report));
             return subscription;
         }
     }
