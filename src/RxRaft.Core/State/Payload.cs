@@ -114,6 +114,8 @@ public closed record Payload
     /// </remarks>
     public sealed record ClaimStream(string Name, SessionId Session) : Payload
     {
+        private const string NoStream = "(RxRaft: no stream)";
+
         /// <summary>The <see cref="Limits.MaxNamedStreams"/> of the proposing node, so that all state machines use the same.</summary>
         public int MaxStreams { get; init; } = Limits.Default.MaxNamedStreams;
 
@@ -123,11 +125,17 @@ public closed record Payload
         /// <summary>Whether the stream is removed with its count, together with both sessions.</summary>
         public bool Forgets { get; init; }
 
+        /// <summary>Whether it only ends its session.</summary>
+        internal bool ClosesSession => Forgets && Name == NoStream;
+
         /// <summary>The commands of a session are numbered from 1, so 0 is free.</summary>
         internal RequestId Request => new(Session, 0);
 
         /// <summary>Whether all values are within their ranges. Check it for each claim that is decoded.</summary>
         internal bool IsValid => StreamName.IsValid(Name) && Session != SessionId.None && MaxStreams > 0;
+
+        /// <summary>Creates the entry after which no command of a session is applied. It has that effect at every library level.</summary>
+        internal static ClaimStream CloseSession(SessionId session) => new(NoStream, session) { Forgets = true };
     }
 
     /// <summary>A configuration. It is in force from the moment it is appended to the log.</summary>

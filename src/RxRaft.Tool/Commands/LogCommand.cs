@@ -99,6 +99,7 @@ internal static class LogCommand
                 (machine, i) => $", machine {i + 1} is {machine.Name} at level {machine.FeatureLevel}"))),
         Payload.Noop => ("noop", ""),
         Payload.OpenSession open => ("open-session", open.IsOrdered ? "ordered" : ""),
+        Payload.ClaimStream { ClosesSession: true } claim => ("close-session", $"session {claim.Session}"),
         Payload.ClaimStream claim => (claim.Forgets ? "forget-stream" : "claim-stream", $"session {claim.Session}"),
         Payload.ClockTick => ("clock-tick", ""),
         Payload.CheckState => ("check-state", ""),

@@ -161,7 +161,11 @@ public interface IRaftClient<TState>
     /// <exception cref="RaftRequestException">The read has timed out, or the query is unknown, failed or too large.</exception>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
     /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
-    /// <remarks>§6.4. Adds no entry to the log.</remarks>
+    /// <remarks>
+    /// §6.4. A command of this client whose call was cancelled or has an unknown outcome is in the result, or will never be applied. Only
+    /// to ensure that does a read add an entry to the log. If the cluster refuses the entry, as with a full disk, reads fail until a minute
+    /// after that call, and then continue without this guarantee.
+    /// </remarks>
     Task<T> ReadAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default);
 
     /// <summary>Returns an observable that makes one linearizable read for each subscription, as <see cref="ReadAsync"/> does.</summary>

@@ -10,6 +10,8 @@ internal interface IStateChannel<TState> : IStreamContext
 {
     ICommandChannel<ICommand<TState>, RaftResult> Commands { get; }
 
+    AbandonedCommands Abandoned { get; }
+
     RequestObservables Observables { get; }
 
     QuerySerializers Serializers { get; }

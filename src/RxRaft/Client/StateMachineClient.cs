@@ -15,8 +15,8 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
     public StateMachineClient(IStateChannel<TState> channel)
     {
         (Channel, telemetry) = (channel, channel.Telemetry);
-        proposer = new(channel.Commands);
-        streams = new(channel.Commands, telemetry is null ? null : MeasureAttempt);
+        proposer = new(channel.Commands, channel.Abandoned);
+        streams = new(channel.Commands, channel.Abandoned, telemetry is null ? null : MeasureAttempt);
     }
 
     public IStateChannel<TState> Channel { get; }
@@ -71,15 +71,17 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
         telemetry.MeasureAttempt(command, value => proposer.TryPropose(value, cancellationToken));
 
     public Task<T> ReadAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
-        Channel.ReadAsync(Prepare(view), cancellationToken);
+        ReadAsync(Prepare(view), cancellationToken);
 
     public IObservable<T> Read<T>(IRaftView<TState, T> view)
     {
         var prepared = Prepare(view);
-        return Channel.Observables.Request(token => Channel.ReadAsync(prepared, token), key: prepared, nameof(Read));
+        return Channel.Observables.Request(token => ReadAsync(prepared, token), key: prepared, nameof(Read));
     }
 
-    public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) => Channel.ReadStateAsync(cancellationToken);
+    public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) => Channel.Abandoned.IsEmpty
+        ? Channel.ReadStateAsync(cancellationToken)
+        : SettleAndReadAsync(Channel.ReadStateAsync, cancellationToken);
 
     public Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
         Channel.ReadStaleAsync(Prepare(view), cancellationToken);
@@ -116,6 +118,19 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await foreach (var result in results.WithCancellation(cancellationToken).ConfigureAwait(false)) yield return select(result);
+    }
+
+    private Task<T> ReadAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken) =>
+        Channel.Abandoned.IsEmpty ? Channel.ReadAsync(view, cancellationToken) : SettleAndReadAsync(view, cancellationToken);
+
+    // A separate method, so that other reads allocate no closure.
+    private Task<T> SettleAndReadAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken) =>
+        SettleAndReadAsync(token => Channel.ReadAsync(view, token), cancellationToken);
+
+    private async Task<T> SettleAndReadAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellationToken)
+    {
+        await Channel.Abandoned.SettleAsync(cancellationToken).ContinueInline();
+        return await read(cancellationToken).ContinueInline();
     }
 
     private PreparedView<TState, T> Prepare<T>(IRaftView<TState, T> view) => new(view, Channel.Serializers);

@@ -14,11 +14,14 @@ internal sealed class NodeChannel<TState> : IStateChannel<TState>
     public NodeChannel(StateMachineNode<TState> node, LocalChannel<TState> commands)
     {
         (this.node, runtime, Commands) = (node, node.Runtime, commands);
-        Observables = new(runtime.Clients, runtime.Threads.Observers, runtime.Options.RequestTimeout, ReportFailure);
+        Abandoned = AbandonedCommands.Create(Commands);
+        Observables = new(runtime.Clients, Abandoned, runtime.Threads.Observers, runtime.Options.RequestTimeout, ReportFailure);
         queries = new(node.Queries, node.LiveQueries, runtime.Clients.Internal, runtime.Threads.Observers, Observables);
     }
 
     public ICommandChannel<ICommand<TState>, RaftResult> Commands { get; }
+
+    public AbandonedCommands Abandoned { get; }
 
     public RequestObservables Observables { get; }
 

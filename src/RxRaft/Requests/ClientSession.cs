@@ -1,4 +1,5 @@
 using System.Threading;
+using System.Threading.Tasks;
 using SequenceSet = System.Collections.Generic.HashSet<ulong>;
 
 namespace RxRaft;
@@ -16,13 +17,14 @@ internal sealed class ClientSession(SessionId id, TimeSpan lifetime, MonotonicTi
     private MonotonicTime lastUsed = openedAt;
     private ulong lastSequence;
     private ulong firstUnanswered = 1;
+    private (ulong LastSequence, TaskCompletionSource Drained)? retirement;
 
     public SessionId Id => id;
 
     /// <summary>The cluster in which a remote client has opened the session. A restored cluster has another identity.</summary>
     public ulong ClusterIdentity { get; init; }
 
-    /// <summary>Whether the cluster has dropped the session. A thread that sees this late only makes a useless attempt.</summary>
+    /// <summary>Whether the session is dropped, or about to be. A thread that sees this late only makes a useless attempt.</summary>
     public bool HasExpired { get; set; }
 
     /// <summary>Whether new commands may use the session.</summary>
@@ -41,6 +43,7 @@ internal sealed class ClientSession(SessionId id, TimeSpan lifetime, MonotonicTi
     /// <summary>Marks a command as completed: it was answered, or no caller waits for it any more.</summary>
     public void MarkCompleted(ulong sequence)
     {
+        TaskCompletionSource? drained;
         lock (gate)
         {
             if (sequence != firstUnanswered)
@@ -52,7 +55,32 @@ internal sealed class ClientSession(SessionId id, TimeSpan lifetime, MonotonicTi
             var first = sequence;
             do first++; while (answeredOutOfOrder.Remove(first));
             Volatile.Write(ref firstUnanswered, first);
+            drained = first > retirement?.LastSequence ? retirement?.Drained : null;
         }
+
+        drained?.TrySetResult();
+    }
+
+    /// <summary>Keeps new commands out of the session, and waits until its earlier ones are completed.</summary>
+    /// <remarks>If the session were closed before that, their retries could not learn their outcomes.</remarks>
+    public Task Retire()
+    {
+        HasExpired = true;
+        lock (gate)
+        {
+            var last = retirement?.LastSequence ?? Volatile.Read(ref lastSequence);
+            if (firstUnanswered > last) return Task.CompletedTask;
+
+            retirement ??= (last, new());
+            return retirement.Value.Drained.Task;
+        }
+    }
+
+    /// <summary>Retires the session without a wait for its commands, because the stream that owns it has ended.</summary>
+    public void Abandon()
+    {
+        HasExpired = true;
+        lock (gate) retirement = (0, new());
     }
 
     /// <summary>The lowest sequence number that is not completed. The cluster may drop the results of all lower ones.</summary>

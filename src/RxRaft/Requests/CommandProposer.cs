@@ -12,7 +12,8 @@ namespace RxRaft;
 /// </para>
 /// </remarks>
 /// <param name="channel">Carries the attempts.</param>
-internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel)
+/// <param name="abandoned">Gets the commands whose calls end without an outcome; null if no read depends on them.</param>
+internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel, AbandonedCommands? abandoned = null)
 {
     private readonly IRequestChannel requests = channel.Requests;
     private readonly Lock gate = new();
@@ -65,6 +66,12 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     private ClientSession? FindUsableSession() => session is { } open && open.IsUsable(channel.CoarseTime) ? open : null;
 
     private void MarkSessionUsed(ClientCommand<TResult> command) => command.Session?.MarkUsed(channel.CoarseTime);
+
+    private void NoteIfAbandoned(ClientCommand<TResult> command, Exception failure)
+    {
+        var hasOutcome = failure is CommandFailedException or ResultLostException;
+        if (command is { MayBeApplied: true, Request.HasSession: true } && !hasOutcome) abandoned?.Add(command.Session!);
+    }
 
     private async Task Retry(ClientCommand<TResult> command, int failures, TimeoutHandler? onTimeout)
     {
@@ -159,6 +166,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
         {
             if (MayBeApplied && failure is RaftRequestException { Rejection: { } rejected })
                 failure = RaftRequestException.ForRejectedRetry(rejected);
+            client.NoteIfAbandoned(this, failure);
             LeaveSession();
             completion.SetFailure(failure);
         }

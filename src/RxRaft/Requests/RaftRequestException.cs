@@ -44,7 +44,7 @@ public enum RequestFailure
 {
     /// <summary>The request may have taken effect, or may still do so.</summary>
     /// <remarks>
-    /// A command may still be applied after a read that does not show it. So repeat it only with the idempotency key of the first call,
+    /// A command may still be applied after another client's read. So repeat it only with the idempotency key of the first call,
     /// and within half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/> after its start. An operator should check the status first.
     /// </remarks>
     Unknown = 0,

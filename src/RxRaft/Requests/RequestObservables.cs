@@ -9,7 +9,8 @@ namespace RxRaft;
 /// <param name="timeout">See <see cref="CommonNodeOptions.RequestTimeout"/>.</param>
 /// <param name="reportFailure">Gets the name of a stream, and the exception of one of its observers.</param>
 internal sealed class RequestObservables(
-    IRequestChannel requests, ObserverScheduler threads, TimeSpan timeout, Action<string, Exception> reportFailure)
+    IRequestChannel requests, AbandonedCommands abandoned, ObserverScheduler threads, TimeSpan timeout,
+    Action<string, Exception> reportFailure)
 {
     private readonly ErrorBackoff backoff = new(threads.CreateFairShare());
     private readonly ObserverScheduler results = threads.CreateFairShare();
@@ -35,7 +36,7 @@ internal sealed class RequestObservables(
     /// <param name="propose">See <see cref="SharedProposal{T}"/>.</param>
     public IObservable<T> Propose<T>(Func<TimeoutHandler, Task<T>> propose)
     {
-        var proposal = new SharedProposal<T>(propose);
+        var proposal = new SharedProposal<T>(propose, abandoned.Add);
         return Protect(Deliver(proposal), key: proposal, nameof(Propose));
     }
 
@@ -43,6 +44,7 @@ internal sealed class RequestObservables(
     public async Task WaitAsync(IObservable<Unit> syncs, CancellationToken cancellationToken)
     {
         requests.ThrowIfClosed(cancellationToken);
+        if (!abandoned.IsEmpty) await abandoned.SettleAsync(cancellationToken).ContinueInline();
         if (RequestTimeouts.FindLimit(timeout) is { } limit) syncs = syncs.Timeout(limit, Observable.Defer(TimeOut), threads.Timer);
 
         // On another thread, so that the caller does not continue within the subscriber that it has waited for.

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reactive.Disposables;
 using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
@@ -14,12 +15,14 @@ internal delegate bool TimeoutHandler(RaftRequestException timeout);
 /// the cluster stores the results of all later commands of the session until it has ended.
 /// </remarks>
 /// <param name="propose">Makes a call. It is used again only if the last call has certainly had no effect.</param>
+/// <param name="onAbandoned">Gets a call that goes on, whenever a subscriber ends without its outcome.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The subject keeps the outcome for later subscribers")]
-internal sealed class SharedProposal<T>(Func<TimeoutHandler, Task<T>> propose) : IObservable<T>
+internal sealed class SharedProposal<T>(Func<TimeoutHandler, Task<T>> propose, Action<Task> onAbandoned) : IObservable<T>
 {
     private readonly Lock gate = new();
     private AsyncSubject<T> outcome = new();
     private bool hasCall, wasSubscribedSinceTimeout;
+    private volatile Task? call;
 
     /// <param name="observer">Must be quick, and must not throw.</param>
     public IDisposable Subscribe(IObserver<T> observer)
@@ -34,14 +37,25 @@ internal sealed class SharedProposal<T>(Func<TimeoutHandler, Task<T>> propose) :
 
         var subscription = current.Subscribe(observer);
         if (needsCall) _ = CallAsync();
-        return subscription;
+        return Disposable.Create(() =>
+        {
+            subscription.Dispose();
+            NoteIfAbandoned();
+        });
+    }
+
+    private void NoteIfAbandoned()
+    {
+        if (call is { IsCompleted: false } running) onAbandoned(running);
     }
 
     private async Task CallAsync()
     {
         try
         {
-            var result = await propose(OnTimeout).ContinueInline();
+            var started = propose(OnTimeout);
+            call = started;
+            var result = await started.ContinueInline();
             outcome.OnNext(result);
             outcome.OnCompleted();
         }
@@ -66,6 +80,7 @@ internal sealed class SharedProposal<T>(Func<TimeoutHandler, Task<T>> propose) :
         lock (gate)
             if (!wasSubscribedSinceTimeout) return false;
 
+        NoteIfAbandoned();
         FailCurrentSubscribers(timeout, callContinues: true);
         return true;
     }

@@ -19,8 +19,9 @@ internal sealed class RemoteStateChannel<TState> : IStateChannel<TState>
         (Owner, Sender, this.stateMachine) = (owner, sender, stateMachine);
         Commands = new RemoteChannel<TState>(sender, stateMachine);
         Serializers = QuerySerializers.Of(stateMachine);
+        Abandoned = AbandonedCommands.Create(Commands);
         Observables = new(
-            sender, sender.Network.Workers, sender.Options.RequestTimeout,
+            sender, Abandoned, sender.Network.Workers, sender.Options.RequestTimeout,
             (stream, failure) => ReportFailure($"{nameof(RaftClient)}.{stream}", failure));
         feed = new(sender, stateMachine);
         SharedFeed = new(feed, sender);
@@ -34,6 +35,8 @@ internal sealed class RemoteStateChannel<TState> : IStateChannel<TState>
     public SharedFeed<TState> SharedFeed { get; }
 
     public ICommandChannel<ICommand<TState>, RaftResult> Commands { get; }
+
+    public AbandonedCommands Abandoned { get; }
 
     public RequestObservables Observables { get; }
 

@@ -28,7 +28,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private Exception? invalidCommand;      // why the command after the window cannot be proposed
     private Exception? lostResult;          // no later result is delivered, because it would be taken for the lost one
     private long appliedCount;
-    private bool isDisposed;
+    private bool hasFailed, isDisposed;
 
     /// <param name="streams">What the streams of a node or remote client share.</param>
     /// <param name="name">None for a stream that no later attempt can continue.</param>
@@ -43,7 +43,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         answers = new(changed, requests);
         source = new(getCommands, changed, cancellationToken);
         window = new(streams.Channel, streams.Measure);
-        onCancelled = cancellationToken.UnsafeRegister(_ => changed.Raise(), state: null);
+        onCancelled = cancellationToken.UnsafeRegister(_ => OnCancelled(), state: null);
         onClosed = requests.Closed.UnsafeRegister(_ => requests.RunContinuation(changed), state: null);
     }
 
@@ -104,11 +104,24 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         isDisposed = true;
         onCancelled.Unregister();
         onClosed.Unregister();
+        if (!hasFailed) AbandonOpenCommands();
         window.Dispose();
 
         // A session for every short stream would cost a round trip, and push the sessions of other clients out of the cluster's table.
         if (name.IsNone && window.IsEmpty && session is not null) streams.IdleSessions.Push(session);
         return source.DisposeAsync();
+    }
+
+    /// <remarks>The stream may be busy on another thread, but a read can follow an unsubscription at once.</remarks>
+    private void OnCancelled()
+    {
+        AbandonOpenCommands();
+        changed.Raise();
+    }
+
+    private void AbandonOpenCommands()
+    {
+        if (session is { } used && !window.IsEmpty) streams.Abandon(used);
     }
 
     private bool Deliver(TResult result)
@@ -233,6 +246,8 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     {
         // After a command that has failed, the session applies no other.
         var uncertainCount = cause is CommandFailedException ? 0 : window.CountUncertain();
+        hasFailed = true;
+        if (uncertainCount > 0) AbandonOpenCommands();
         if (uncertainCount > 0 && cause is RaftRequestException { Rejection: { } rejected })
             cause = RaftRequestException.ForRejectedRetry(rejected);
         return new(appliedCount, uncertainCount, lostResult ?? cause);

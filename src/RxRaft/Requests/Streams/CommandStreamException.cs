@@ -22,8 +22,8 @@ public sealed class CommandStreamException : RaftException
 
     /// <summary>
     /// The number of further commands, after <see cref="AppliedCount"/>, that may have been applied or may still be applied. If it is 0, a
-    /// new stream can safely begin with the command after the applied ones. Otherwise no read of the state can tell where to begin, because
-    /// these commands may be applied after the read. Then only a stream of <c>ProposeResumable</c> can be continued.
+    /// new stream can safely begin with the command after the applied ones. Otherwise only a read of the same client can tell where to
+    /// begin, because these commands may be applied after any other read. A stream of <c>ProposeResumable</c> can always be continued.
     /// </summary>
     public int UncertainCount { get; }
 

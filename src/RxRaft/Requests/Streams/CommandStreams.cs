@@ -7,7 +7,7 @@ namespace RxRaft;
 
 /// <summary>Creates the streams of commands of one node or remote client. Thread-safe.</summary>
 internal sealed class CommandStreams<TCommand, TResult>(
-    ICommandChannel<TCommand, TResult> channel, Action<StreamCommand<TResult>>? measure = null)
+    ICommandChannel<TCommand, TResult> channel, AbandonedCommands abandoned, Action<StreamCommand<TResult>>? measure)
 {
     /// <summary>Makes the attempts.</summary>
     public ICommandChannel<TCommand, TResult> Channel => channel;
@@ -34,6 +34,13 @@ internal sealed class CommandStreams<TCommand, TResult>(
 
     /// <summary>Removes a named stream with its count, and ends its current attempt.</summary>
     public Task Forget(string name, CancellationToken cancellationToken) => Forget(CheckName(name), cancellationToken);
+
+    /// <summary>Leaves a session whose last commands may still be applied.</summary>
+    public void Abandon(ClientSession session)
+    {
+        session.Abandon();
+        abandoned.Add(session);
+    }
 
     /// <summary>Opens an ordered session. It waits through an outage.</summary>
     public Task<ClientSession> OpenSessionForAttempt(CancellationToken cancellationToken) =>

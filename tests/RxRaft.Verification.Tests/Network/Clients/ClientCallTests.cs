@@ -95,13 +95,13 @@ public sealed class ClientCallTests
         world.Check(node.Requests.Skip(1).All(request => request.Command.Sequence == 1), "A repetition has the same number");
         world.Check(identities is [ScriptedNode.Identity, ScriptedNode.Identity], "The identity of sessions and values is checked");
         world.Check(Play(client.Propose(), retry, expired, value).IsCompletedSuccessfully, "A command without effect gets a new session");
+        var unreadable = Play(client.Remote.ReadStateAsync(), new Reply { Value = new() });
+        world.Check(unreadable.GetError().IsRejection(RejectionCause.QueryFailed), "An unreadable answer fails its query");
         world.Check(Play(client.Propose(), unknown, expired).IsUnknown(), "A command that may be applied gets no new session");
         var interrupted = Play(client.Propose());
         node.Announce(2, 1);
         world.Check(Play(interrupted, expired).IsUnknown(), "An attempt without a reply may be applied");
         world.Check(Play(client.Propose(), new Reply { Value = new() }).GetError() is ResultLostException, "An unreadable result is lost");
-        var unreadable = Play(client.Remote.ReadStateAsync(), new Reply { Value = new() });
-        world.Check(unreadable.GetError().IsRejection(RejectionCause.QueryFailed), "An unreadable answer fails its query");
         world.Check(Play(client.Propose(), new Reply()).IsUnknown(), "An unknown reply is an unknown outcome");
         for (var padding = 8_156; padding < 8_180; padding += 12)
             world.Check(Play(client.Propose(padding)).GetError().IsRejection(RejectionCause.TooLarge), "A long request is not sent");
