@@ -30,7 +30,7 @@ internal sealed class HostedNodeClient<TState>(RaftHost host) : IRaftClient<TSta
         DeferRequest(node => node.Propose(command, idempotencyKey));
 
     public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
-        RunStream(node => node.ProposeInOrder(commands));
+        RunStreamOnce(node => node.ProposeInOrder(commands));
 
     public IAsyncEnumerable<TResult> ProposeResumable<TResult>(
         string name, Func<long, IAsyncEnumerable<ICommand<TState, TResult>>> getRemaining) =>
@@ -48,7 +48,7 @@ internal sealed class HostedNodeClient<TState>(RaftHost host) : IRaftClient<TSta
         DeferRequest(node => node.Propose(command, idempotencyKey));
 
     public IAsyncEnumerable<object?> ProposeInOrder(IAsyncEnumerable<ICommand<TState>> commands) =>
-        RunStream(node => node.ProposeInOrder(commands));
+        RunStreamOnce(node => node.ProposeInOrder(commands));
 
     public IAsyncEnumerable<object?> ProposeResumable(string name, Func<long, IAsyncEnumerable<ICommand<TState>>> getRemaining) =>
         RunStream(node => node.ProposeResumable(name, getRemaining));
@@ -99,6 +99,9 @@ internal sealed class HostedNodeClient<TState>(RaftHost host) : IRaftClient<TSta
         else host.LogObserverFailure(stream, failure);
     }
 
+    public IObservable<T> Refuse<T>(Exception refusal, object key, string stream) =>
+        StartedNode is IStreamContext node ? node.Refuse<T>(refusal, key, stream) : Observable.Throw<T>(refusal);
+
     private Task<T> Run<T>(Func<IRaftClient<TState>, Task<T>> request, CancellationToken cancellationToken)
     {
         return StartedNode is { } started ? request(started) : RunLaterAsync();
@@ -143,6 +146,9 @@ internal sealed class HostedNodeClient<TState>(RaftHost host) : IRaftClient<TSta
             ? observe(started)
             : host.NodeStarted.Take(1).Select(node => observe(node.GetClient<TState>())).Concat()
                 .Guard(failure => ReportFailure(name, failure));
+
+    private IAsyncEnumerable<T> RunStreamOnce<T>(Func<IRaftClient<TState>, IAsyncEnumerable<T>> run) =>
+        StartedNode is { } started ? run(started) : SingleRun.Protect(RunStream(run));
 
     private IAsyncEnumerable<T> RunStream<T>(Func<IRaftClient<TState>, IAsyncEnumerable<T>> run)
     {

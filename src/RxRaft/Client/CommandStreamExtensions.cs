@@ -14,7 +14,7 @@ public static class CommandStreamExtensions
     /// cancellation or a restart, use <c>ProposeResumable</c> instead.
     /// </summary>
     /// <param name="client">Proposes them. Results arrive where code after <c>await ProposeAsync</c> runs, or within <c>OnNext</c>.</param>
-    /// <param name="commands">The commands, in their order. Each subscription to the results subscribes to them, and proposes them.</param>
+    /// <param name="commands">The commands, in their order. The subscription to the results subscribes to them, and proposes them.</param>
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
     /// One result for each command, in the same order, one at a time. After the last one it ends as <paramref name="commands"/> ended.
@@ -33,6 +33,10 @@ public static class CommandStreamExtensions
     /// in <c>OnNext</c> until there is room. If the source cannot be blocked, the stream fails after the commands that it has accepted.
     /// This is the case in virtual time, in a browser, within the observer of the results, before a hosted node has started, with your own
     /// implementation of the client, and when the observer of the results has not returned for a minute.
+    /// </para>
+    /// <para>
+    /// A second subscription, as by <c>Retry</c>, runs only if the first one has failed without any effect. Otherwise it proposes nothing,
+    /// and fails with the <see cref="CommandStreamException"/> of the first, or else with an <see cref="InvalidOperationException"/>.
     /// </para>
     /// <para>
     /// §6.3. The stream has a session of its own, in which the cluster applies a command only after the one before it. If the session
@@ -100,8 +104,15 @@ public static class CommandStreamExtensions
     {
         ArgumentNullException.ThrowIfNull(commands);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bufferSize);
-        return Observable.Create<TResult>(observer =>
-            CreateSubscription<TCommand, TResult>(client, observer, bufferSize, nameof(ProposeInOrder)).Start(propose, commands));
+        var single = new SingleRun();
+        return Observable.Create<TResult>(observer => single.TryBegin() is { } refusal
+            ? Refuse(refusal).Subscribe(observer)
+            : CreateSubscription<TCommand, TResult>(client, observer, bufferSize, nameof(ProposeInOrder))
+                .Start(buffer => single.Watch(propose(buffer)), commands));
+
+        IObservable<TResult> Refuse(Exception refusal) => client is IStreamContext context
+            ? context.Refuse<TResult>(refusal, key: single, nameof(ProposeInOrder))
+            : Observable.Throw<TResult>(refusal);
     }
 
     private static IObservable<TResult> Resume<TCommand, TResult>(

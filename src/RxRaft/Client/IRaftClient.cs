@@ -93,7 +93,7 @@ public interface IRaftClient<TState>
     /// changes of the leader and outages. Commands of other callers may be applied between them. To continue after a failure, a
     /// cancellation or a restart, use <c>ProposeResumable</c> instead.
     /// </summary>
-    /// <param name="commands">The commands, in their order. Each enumeration of the results enumerates them, and proposes them.</param>
+    /// <param name="commands">The commands, in their order. The results can be enumerated once, unless that fails without effect.</param>
     /// <returns>
     /// One result for each command, in the same order. After the last one it ends as <paramref name="commands"/> ended. It throws a
     /// <see cref="CommandStreamException"/> in the same cases as the overload for observables, and an

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
@@ -50,10 +51,10 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
         CreateProposal(command, CheckKey(idempotencyKey), RaftResult.SelectValue);
 
     public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
-        SelectAll(streams.Propose(commands), static result => result.Unwrap<TResult>());
+        SingleRun.Protect(SelectAll(streams.Propose(commands), static result => result.Unwrap<TResult>()));
 
     public IAsyncEnumerable<object?> ProposeInOrder(IAsyncEnumerable<ICommand<TState>> commands) =>
-        SelectAll(streams.Propose(commands), static result => result.Value);
+        SingleRun.Protect(SelectAll(streams.Propose(commands), static result => result.Value));
 
     public IAsyncEnumerable<TResult> ProposeResumable<TResult>(
         string name, Func<long, IAsyncEnumerable<ICommand<TState, TResult>>> getRemaining) =>
@@ -106,6 +107,9 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
         Channel.ReadFeedAsync(Prepare(filter), after, allowReset, cancellationToken);
 
     public void ReportFailure(string stream, Exception failure) => Channel.ReportFailure(stream, failure);
+
+    public IObservable<T> Refuse<T>(Exception refusal, object key, string stream) =>
+        Channel.Observables.Protect(Observable.Throw<T>(refusal), key, stream);
 
     private static string CheckKey(string idempotencyKey)
     {

@@ -15,6 +15,9 @@ internal interface IStreamContext
 
     /// <summary>Reports the exception of an observer, whose stream has then ended.</summary>
     void ReportFailure(string stream, Exception failure);
+
+    /// <summary>Returns an observable that fails. Errors with the same key come with a backoff, because <c>Retry</c> has none.</summary>
+    IObservable<T> Refuse<T>(Exception refusal, object key, string stream) => Observable.Throw<T>(refusal);
 }
 
 /// <summary>Connects an observable of commands, and an observer of their results, to a stream that pulls its commands.</summary>
