@@ -13,7 +13,8 @@ public sealed class PendingWorkTests
         using var copy = ClusterCopy.Create(version, cluster);
         await using var node = await copy.OpenAsync();
         var position = (int)copy.Values["Stream"]!;
-        var lines = AsyncEnumerable.Range(0, position + 2).Select(line => new Put($"line {line}", "today"));
+        var lines = AsyncEnumerable.Range(0, position + 2)
+            .Select(line => line < position ? ShopHistory.CreateLine(line) : new Put($"line {line}", "today"));
 
         await node.Shop.ProposeResumable<string?>(ShopHistory.Stream, applied => lines.Skip((int)applied)).CountAsync();
 

@@ -25,6 +25,11 @@ internal sealed class ActiveSession<TResult>
     /// <summary>The lowest sequence number to which the client has not received an answer.</summary>
     public ulong FirstUnanswered { get; private set; }
 
+    public bool HasStream => stream is not null;
+
+    /// <summary>The last command that its named stream has applied since the session was loaded; null if none was noted.</summary>
+    public ReadOnlyMemory<byte>? LastStreamCommand { get; set; }
+
     /// <summary>The current session as an immutable value.</summary>
     public Session<TResult> Session => new(lastUsedIndex, MergeNewResults())
     {
@@ -45,6 +50,7 @@ internal sealed class ActiveSession<TResult>
         lastUsedTime = session.LastUsedTime.IfNone(TimeSpan.Zero);
         lifetime = session.Lifetime;
         stream = session.Stream;
+        LastStreamCommand = null;
         newResults.Clear();
     }
 

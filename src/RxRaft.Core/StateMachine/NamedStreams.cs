@@ -3,19 +3,24 @@ namespace RxRaft.Protocol;
 /// <summary>What the cluster remembers of a stream with a name.</summary>
 /// <param name="Session">The session of its latest run. It may have expired.</param>
 /// <param name="AppliedCount">The commands that were applied in all its sessions. One that has thrown does not count.</param>
-internal readonly record struct NamedStream(SessionId Session, long AppliedCount);
+internal readonly record struct NamedStream(SessionId Session, long AppliedCount)
+{
+    /// <summary>The fingerprint of the last of those, by which the next run notices another sequence. 0 if it is unknown.</summary>
+    /// <remarks>It is kept from library level 2 on, until a new feature level may write the same command differently.</remarks>
+    public ulong LastCommand { get; init; }
+}
 
 /// <summary>Applies <see cref="Payload.ClaimStream"/>.</summary>
 /// <remarks>Unlike a session (§6.3), a name never expires: its next attempt would begin at 0, and apply every command again.</remarks>
 internal static class NamedStreams
 {
     /// <summary>Returns the sessions after a claim, and the number of applied commands or a rejection.</summary>
-    public static (SessionTable<TResult> Table, RequestOutcome<long> Outcome) Claim<TResult>(
+    public static (SessionTable<TResult> Table, RequestOutcome<StreamProgress> Outcome) Claim<TResult>(
         SessionTable<TResult> table, Payload.ClaimStream claim)
     {
         var name = new StreamName(claim.Name);
         var stream = table.Streams.Find(name).IfNone(new NamedStream(SessionId.None, AppliedCount: 0));
-        var success = new RequestOutcome<long>.Applied(stream.AppliedCount);
+        var success = new RequestOutcome<StreamProgress>.Applied(new(stream.AppliedCount, stream.LastCommand));
         if (stream.Session == claim.Session && !claim.Forgets) return (table, success);       // a repetition
 
         var hasOtherRun = claim.Previous != SessionId.None && claim.Previous != stream.Session;
@@ -39,9 +44,15 @@ internal static class NamedStreams
         };
         return (claimed, success);
 
-        (SessionTable<TResult>, RequestOutcome<long>) Reject(RejectionCause cause, string reason) =>
-            (table, new RequestOutcome<long>.Rejected(cause, reason));
+        (SessionTable<TResult>, RequestOutcome<StreamProgress>) Reject(RejectionCause cause, string reason) =>
+            (table, new RequestOutcome<StreamProgress>.Rejected(cause, reason));
     }
+
+    /// <summary>Removes each <see cref="NamedStream.LastCommand"/>.</summary>
+    public static SessionTable<TResult> RemoveFingerprints<TResult>(SessionTable<TResult> table) => table with
+    {
+        Streams = table.Streams.Fold(table.Streams, (streams, name, stream) => streams.SetItem(name, stream with { LastCommand = 0 })),
+    };
 
     private static string DescribeLimit<TResult>(SessionTable<TResult> table, int limit)
     {

@@ -101,6 +101,9 @@ public enum RejectionCause
     /// <summary>All of <see cref="Limits.MaxNamedStreams"/> are in use. Forget the streams that will never run again.</summary>
     TooManyStreams = 51,
 
+    /// <summary>The name of the stream was used for other commands. This attempt has proposed nothing.</summary>
+    StreamMismatch = 58,
+
     /// <summary>The state machine is new: a member lacks it, or the upgrade is held. Repeat the request after the upgrade.</summary>
     StateMachineNotActive = 60,
 

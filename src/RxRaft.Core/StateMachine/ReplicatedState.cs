@@ -191,6 +191,7 @@ internal static class ReplicatedState
 
         builder.State = stateMachine.Upgrade(builder.State, builder.FeatureLevel, level);
         builder.FeatureLevel = level;
+        builder.RemoveStreamFingerprints();
     }
 
     private static Option<RequestOutcome<TResult>> OpenSession<TState, TResult>(
@@ -231,6 +232,8 @@ internal static class ReplicatedState
             ? ApplyCommand(stateMachine, builder, command)
             : ApplyOncePerKey(stateMachine, builder, key.Value, command);
         session?.Add(builder.LastApplied, sequence, firstUnanswered, outcome.WithoutException());
+        if (session is { HasStream: true } && outcome.IsApplied && builder.LibraryLevel > LibraryLevels.First)
+            session.LastStreamCommand = command;
         return outcome;
     }
 

@@ -61,7 +61,7 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     internal LogIndex LastCommand { get; set; }
 
     /// <summary>The answer to the last <see cref="Payload.ClaimStream"/>. It is not part of the state.</summary>
-    internal RequestOutcome<long> LastClaim { get; private set; } = new RequestOutcome<long>.Unknown();
+    internal RequestOutcome<StreamProgress> LastClaim { get; private set; } = new RequestOutcome<StreamProgress>.Unknown();
 
     internal TimeSpan ElapsedTime { get; private set; }
 
@@ -94,6 +94,12 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     }
 
     internal void ClaimStream(Payload.ClaimStream claim) => (sessions, LastClaim) = NamedStreams.Claim(RemoveExpiredSessions(), claim);
+
+    internal void RemoveStreamFingerprints()
+    {
+        UnloadActiveSession();
+        sessions = NamedStreams.RemoveFingerprints(sessions);
+    }
 
     /// <summary>Finds the session of a command, makes it the active one, and restarts its lifetime.</summary>
     /// <returns>Null if the session has expired.</returns>
@@ -132,6 +138,11 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
         activeSession.Clear();
     }
 
-    private SessionTable<TResult> MergeActiveSession() =>
-        activeSession.Id == SessionId.None ? sessions : sessions.SetSession(activeSession.Id, activeSession.Session);
+    private SessionTable<TResult> MergeActiveSession()
+    {
+        if (activeSession.Id == SessionId.None) return sessions;
+
+        var lastCommand = activeSession.LastStreamCommand is { } command ? StreamProgress.GetFingerprint(command.Span) : 0;
+        return sessions.SetSession(activeSession.Id, activeSession.Session, lastCommand);
+    }
 }

@@ -15,7 +15,8 @@ namespace RxRaft.Protocol;
 ///                    next sequence number (0 unless it is ordered), first unanswered one, number of outcomes
 ///   for each of these: sequence number, outcome
 /// number of named streams
-/// for each stream:   a block with its name in UTF-8, id of its latest session, number of applied commands
+/// for each stream:   a block with its name in UTF-8, id of its latest session, number of applied commands,
+///                    and if the highest bit of that number is set (from library level 2), the last one's fingerprint (fixed)
 /// the state machine's state, and then its length (fixed), which is not known before
 /// </code>
 /// <see cref="KeyQueueFormat{TResult}"/> describes a queue, and <see cref="StoredOutcomeFormat{TResult}"/> an outcome.
@@ -24,6 +25,7 @@ internal static class ReplicatedStateFormat
 {
     private const ulong Version = 9;
     private const ulong NoTime = ulong.MaxValue;
+    private const ulong FingerprintFollows = 1UL << 63;
 
     /// <summary>Writes a snapshot. It leaves out results that cannot be written.</summary>
     /// <param name="verifyResult">Receives each result with its bytes, which are valid only during the call. Throws to drop it.</param>
@@ -121,7 +123,8 @@ internal static class ReplicatedStateFormat
         {
             WriteText(writer, name.Text);
             WriteNumber(writer, stream.Session.Value);
-            WriteNumber(writer, (ulong)stream.AppliedCount);
+            WriteNumber(writer, (ulong)stream.AppliedCount | (stream.LastCommand == 0 ? 0 : FingerprintFollows));
+            if (stream.LastCommand != 0) WriteFixed(writer, stream.LastCommand);
         }
     }
 
@@ -132,7 +135,9 @@ internal static class ReplicatedStateFormat
         {
             var name = new StreamName(ReadText(ref bytes));
             var id = new SessionId(ReadNumber(ref bytes));
-            streams = streams.AddOrUpdate(name, new NamedStream(id, (long)ReadNumber(ref bytes)));
+            var applied = ReadNumber(ref bytes);
+            var lastCommand = (applied & FingerprintFollows) == 0 ? 0 : ReadFixed(ref bytes);
+            streams = streams.AddOrUpdate(name, new NamedStream(id, (long)(applied & ~FingerprintFollows)) { LastCommand = lastCommand });
             if (sessions.ContainsKey(id)) sessions = sessions.SetItem(id, sessions[id] with { Stream = name });
         }
 

@@ -64,13 +64,17 @@ internal sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId
         With(ById.Fold(ById, (sessions, id, session) => session.HasExpired(now) ? sessions.Remove(id) : sessions));
 
     /// <summary>Replaces a session, and adds the commands that it has applied meanwhile to its stream.</summary>
-    internal SessionTable<TResult> SetSession(SessionId id, Session<TResult> session)
+    /// <param name="lastCommand">The fingerprint of the last of those; 0 if it is unknown.</param>
+    internal SessionTable<TResult> SetSession(SessionId id, Session<TResult> session, ulong lastCommand = 0)
     {
         var updated = With(ById.SetItem(id, session));
         if (session.Stream is not { } name) return updated;
 
         var added = (long)((ulong)session.NextSequence - (ulong)ById[id].NextSequence);
-        return updated with { Streams = Streams.SetItem(name, new NamedStream(id, Streams[name].AppliedCount + added)) };
+        if (added == 0) return updated;
+
+        var stream = new NamedStream(id, Streams[name].AppliedCount + added) { LastCommand = lastCommand };
+        return updated with { Streams = Streams.SetItem(name, stream) };
     }
 
     private SessionTable<TResult> With(Map<Ascending<SessionId>, SessionId, Session<TResult>> sessions) => this with { ById = sessions };

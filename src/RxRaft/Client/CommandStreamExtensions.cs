@@ -57,14 +57,15 @@ public static class CommandStreamExtensions
     /// <param name="client">Any node, or a remote client.</param>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
     /// <param name="getRemaining">
-    /// Gets the number of commands that earlier attempts have applied, and returns the remaining commands. Called once in each attempt. The
+    /// Gets the number of commands to skip, and returns the remaining commands. That is usually one less than earlier attempts have
+    /// applied: the last applied command is only compared, and has no result. Called once in each attempt. The
     /// commands are subscribed to on a new thread, or at once where a source cannot wait for room, as in virtual time.
     /// </param>
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
     /// One result for each command of this attempt. Each subscription is a new attempt, so <c>Retry</c> is safe. Results that an earlier
-    /// attempt has not delivered are not repeated. It fails as <c>ProposeInOrder</c> does, and also if a later attempt has taken over, or
-    /// if the name is new and the cluster has reached <see cref="Limits.MaxNamedStreams"/>.
+    /// attempt has not delivered are not repeated. It fails as <c>ProposeInOrder</c> does, and also if a later attempt has taken over, if
+    /// the name was used for other commands, or if the name is new and the cluster has reached <see cref="Limits.MaxNamedStreams"/>.
     /// </returns>
     /// <exception cref="ArgumentException">An argument is null, the name is invalid, or the buffer size is not above 0.</exception>
     /// <remarks>

@@ -113,7 +113,7 @@ public interface IRaftClient<TState>
     /// </summary>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
     /// <param name="getRemaining">
-    /// Gets the number of commands that earlier attempts have applied, and returns the remaining commands. Called once in each attempt,
+    /// Gets the number of commands to skip, and returns the remaining commands. Called once in each attempt,
     /// where code after <c>await ProposeAsync</c> runs.
     /// </param>
     /// <returns>

@@ -38,7 +38,7 @@ internal sealed class AbandonedCommands(
             var (claim, deadline) = (Payload.ClaimStream.CloseSession(session.Id), channel.Requests.CreateDeadline());
             var outcome = await channel.ClaimStream(claim, session.ClusterIdentity, deadline, CancellationToken.None).ContinueInline();
             if (outcome.IsApplied) return new RequestOutcome.Done();
-            if (outcome is not RequestOutcome<long>.Rejected(var cause, var reason)) return new RequestOutcome.Unknown();
+            if (outcome is not RequestOutcome<StreamProgress>.Rejected(var cause, var reason)) return new RequestOutcome.Unknown();
 
             // A restored cluster does not have the session.
             return cause == RejectionCause.SessionExpired ? new RequestOutcome.Done() : new RequestOutcome.Rejected(cause, reason);

@@ -112,8 +112,9 @@ internal sealed class ClientRequests : IRequestChannel
     }
 
     /// <summary>Submits one attempt to claim a stream, with the limit of this node, and waits for its outcome.</summary>
-    public Task<RequestOutcome<long>> ClaimStream(Payload.ClaimStream claim, Deadline deadline, CancellationToken cancellationToken) =>
-        Propose<long>(claim with { MaxStreams = node.State.Options.Limits.MaxNamedStreams }, deadline, cancellationToken);
+    public Task<RequestOutcome<StreamProgress>> ClaimStream(
+        Payload.ClaimStream claim, Deadline deadline, CancellationToken cancellationToken) =>
+        Propose<StreamProgress>(claim with { MaxStreams = node.State.Options.Limits.MaxNamedStreams }, deadline, cancellationToken);
 
     /// <summary>Submits one attempt of a linearizable read, and waits for its outcome.</summary>
     public Task<RequestOutcome<T>> Read<T>(Func<T> read, Deadline deadline, CancellationToken cancellationToken)

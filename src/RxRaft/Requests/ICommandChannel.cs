@@ -27,12 +27,12 @@ internal interface ICommandChannel<in TCommand, TResult>
     /// <param name="cancellationToken">Ends the wait.</param>
     Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, Deadline deadline, CancellationToken cancellationToken);
 
-    /// <summary>Makes one attempt to claim a stream. The result is the number of its applied commands.</summary>
+    /// <summary>Makes one attempt to claim a stream.</summary>
     /// <param name="claim">The claim.</param>
     /// <param name="clusterIdentity">The <see cref="ClientSession.ClusterIdentity"/> of its session.</param>
     /// <param name="deadline">The attempt ends then, with an unknown outcome.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    Task<RequestOutcome<long>> ClaimStream(
+    Task<RequestOutcome<StreamProgress>> ClaimStream(
         Payload.ClaimStream claim, ulong clusterIdentity, Deadline deadline, CancellationToken cancellationToken);
 
     /// <summary>Makes one attempt of a command. It ends at the command's deadline, with an unknown outcome.</summary>

@@ -36,7 +36,7 @@ internal sealed class LocalChannel<TState>(
         return outcome.Map(id => new ClientSession(id, node.State.Options.SessionLifetime, CoarseTime));
     }
 
-    public Task<RequestOutcome<long>> ClaimStream(
+    public Task<RequestOutcome<StreamProgress>> ClaimStream(
         Payload.ClaimStream claim, ulong clusterIdentity, Deadline deadline, CancellationToken cancellationToken) =>
         requests.ClaimStream(claim, deadline, cancellationToken);
 

@@ -72,7 +72,9 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
 
         var claim = new Payload.ClaimStream(request.Name, new(session.Id)) { Previous = new(request.Previous), Forgets = request.Forgets };
         var outcome = await machine.Requests.ClaimStream(claim, machine.Requests.CreateDeadline(), cancellationToken).ContinueInline();
-        return () => outcome is RequestOutcome<long>.Applied(var count) ? new() { AppliedCount = count } : machine.CreateFailure(outcome);
+        return () => outcome is RequestOutcome<StreamProgress>.Applied(var progress)
+            ? new() { AppliedCount = progress.AppliedCount, LastCommand = progress.LastCommand }
+            : machine.CreateFailure(outcome);
     }
 
     private static string? FindMalformedField(Command command)

@@ -64,6 +64,25 @@ public sealed class NamedStreamsTests
         AssertCount(2, CreateClaim());
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void Fingerprint_of_the_last_command_begins_at_library_level_2_and_survives_a_snapshot(int level, bool isKept)
+    {
+        state = state with { LibraryLevel = level };
+        Run("a", "b");
+        ReloadFromSnapshot();
+
+        Assert.Equal(new(2, isKept ? StreamProgress.GetFingerprint("b"u8) : 0), Claim(CreateClaim()));
+    }
+
+    [Fact]
+    public void Fingerprint_ignores_the_order_of_a_collection_but_not_the_place_of_a_value()
+    {
+        Assert.Equal(StreamProgress.GetFingerprint("""{"Tags":["a","b"]}"""u8), StreamProgress.GetFingerprint("""{"Tags":["b","a"]}"""u8));
+        Assert.NotEqual(StreamProgress.GetFingerprint("""{"A":1,"B":2}"""u8), StreamProgress.GetFingerprint("""{"A":2,"B":1}"""u8));
+    }
+
     [Fact]
     public void Session_can_claim_only_one_stream() => AssertRejected(RejectionCause.InvalidRequest, Run() with { Name = "other" });
 
@@ -90,13 +109,15 @@ public sealed class NamedStreamsTests
         return claim;
     }
 
-    private RequestOutcome<long> Apply(Payload.ClaimStream claim)
+    private RequestOutcome<StreamProgress> Apply(Payload.ClaimStream claim)
     {
         var builder = state.ToBuilder();
         TextStateMachine.Instance.Apply(builder, new LogEntry(new(T(1), state.LastApplied.Next), claim));
         state = builder.ReplicatedState;
         return builder.LastClaim;
     }
+
+    private StreamProgress Claim(Payload.ClaimStream claim) => Assert.IsType<RequestOutcome<StreamProgress>.Applied>(Apply(claim)).Result;
 
     private void ReloadFromSnapshot()
     {
@@ -105,8 +126,8 @@ public sealed class NamedStreamsTests
         state = ReplicatedStateFormat.Read(TextStateMachine.Instance, bytes.WrittenMemory);
     }
 
-    private void AssertCount(long count, Payload.ClaimStream claim) => Assert.Equal(new RequestOutcome<long>.Applied(count), Apply(claim));
+    private void AssertCount(long count, Payload.ClaimStream claim) => Assert.Equal(count, Claim(claim).AppliedCount);
 
     private void AssertRejected(RejectionCause cause, Payload.ClaimStream claim) =>
-        Assert.Equal(cause, Assert.IsType<RequestOutcome<long>.Rejected>(Apply(claim)).Cause);
+        Assert.Equal(cause, Assert.IsType<RequestOutcome<StreamProgress>.Rejected>(Apply(claim)).Cause);
 }

@@ -107,7 +107,7 @@ public abstract class ClientContract : IDisposable
         await Start();
 
         await client.ProposeResumable("file", count => Observable.Range((int)count, 2).Select(n => $"{n}")).Timeout(MaxWait).ToTask();
-        await client.ProposeResumable("file", count => AsyncEnumerable.Repeat($"{count}", 1)).ToListAsync();
+        await client.ProposeResumable("file", count => AsyncEnumerable.Range(0, 3).Skip((int)count).Select(n => $"{n}")).ToListAsync();
         await client.Client.ForgetStreamAsync("file");
         await client.ProposeResumable("file", count => AsyncEnumerable.Repeat($"{count}", 1)).ToListAsync();
 

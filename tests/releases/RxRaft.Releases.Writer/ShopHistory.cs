@@ -83,8 +83,11 @@ public static class ShopHistory
         throw new InvalidOperationException("The shop has accepted a negative price.");
     }
 
+    /// <summary>Returns a command of the named stream. It is the same in each attempt.</summary>
+    public static Put CreateLine(int line) => new($"line {line}", $"round {line / StreamCommandsPerRound + 1}");
+
     private static IAsyncEnumerable<ICommand<ShopState, string?>> GetImport(int round) =>
-        AsyncEnumerable.Range(0, round * StreamCommandsPerRound).Select(line => new Put($"line {line}", $"round {round}"));
+        AsyncEnumerable.Range(0, round * StreamCommandsPerRound).Select(CreateLine);
 
     private static PlaceOrder CreateOrder(int round, Purpose purpose, TimeSpan payWithin, DateTimeOffset? shipAt)
     {

@@ -73,8 +73,15 @@ public static class StoredValues
     private static async Task<long> ReadStreamPositionAsync(ShopNode node)
     {
         var position = 0L;
-        await node.Shop.ProposeResumable(ShopHistory.Stream, GetRemaining).CountAsync();
-        return position;
+        try
+        {
+            await node.Shop.ProposeResumable(ShopHistory.Stream, GetRemaining).CountAsync();
+            return position;
+        }
+        catch (CommandStreamException failure) when (failure.InnerException is RaftRequestException { Failure: RequestFailure.Rejected })
+        {
+            return position + 1;        // from library level 2, the stream asks for its last command again
+        }
 
         IAsyncEnumerable<ICommand<ShopState>> GetRemaining(long applied)
         {

@@ -39,10 +39,10 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
         return caller.Task;
     }
 
-    public Task<RequestOutcome<long>> ClaimStream(
+    public Task<RequestOutcome<StreamProgress>> ClaimStream(
         Payload.ClaimStream claim, ulong clusterIdentity, Deadline deadline, CancellationToken cancellationToken)
     {
-        var caller = new AwaitedRequest<long>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
+        var caller = new AwaitedRequest<StreamProgress>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
         var message = new Claim
         {
             Name = claim.Name,
@@ -50,7 +50,7 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
             Previous = claim.Previous.Value,
             Forgets = claim.Forgets,
         };
-        sender.Send(new() { ClaimStream = message }, static reply => reply.AppliedCount, caller);
+        sender.Send(new() { ClaimStream = message }, static reply => new StreamProgress(reply.AppliedCount, reply.LastCommand), caller);
         return caller.Task;
     }
 

@@ -222,7 +222,7 @@ internal sealed class EntryApplier<TState>(
                 requests.Answer(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), answer);
                 break;
             case Payload.ClaimStream claim:
-                requests.Answer<long>(claim.Request, replicatedState.LastClaim);
+                requests.Answer<StreamProgress>(claim.Request, replicatedState.LastClaim);
                 break;
             case Payload.OpenSession openSession:
                 requests.Answer(openSession.Request, new RequestOutcome<SessionId>.Applied(openSession.GetSessionId(entry.Index)));

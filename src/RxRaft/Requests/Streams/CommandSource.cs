@@ -21,7 +21,7 @@ internal sealed class CommandSource<TCommand>(
 
     public Exception? Failure => failure?.SourceException;
 
-    /// <summary>The number of commands that earlier attempts have applied. Set it before the first read.</summary>
+    /// <summary>The number of commands to skip. Set it before the first read.</summary>
     public long Start { get; set; }
 
     /// <summary>Whether the source has completed or failed.</summary>

@@ -27,12 +27,14 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private ClientSession? earlierSession;  // the last one that the stream has left after a claim or some results
     private Exception? invalidCommand;      // why the command after the window cannot be proposed
     private Exception? lostResult;          // no later result is delivered, because it would be taken for the lost one
+    private StreamProgress start;           // what earlier attempts have applied
+    private bool expectsOverlap;            // whether the source's next command is the last of those
     private long appliedCount;
     private bool hasFailed, isDisposed;
 
     /// <param name="streams">What the streams of a node or remote client share.</param>
     /// <param name="name">None for a stream that no later attempt can continue.</param>
-    /// <param name="getCommands">Returns the user's commands after those that earlier attempts have applied.</param>
+    /// <param name="getCommands">Gets the number of the user's commands to skip, and returns the others.</param>
     /// <param name="cancellationToken">Ends the stream.</param>
     public CommandStream(
         CommandStreams<TCommand, TResult> streams, Option<StreamName> name, Func<long, IAsyncEnumerable<TCommand>> getCommands,
@@ -145,9 +147,9 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private bool TryReadCommand()
     {
         if (!window.HasRoom || !HasMoreCommands) return false;
-        if (!source.TryRead(out var command)) return source.HasEnded;
-
-        Add(command);
+        if (source.TryRead(out var command)) Add(command);
+        else if (!source.HasEnded) return false;
+        else if (expectsOverlap && source.Failure is null) invalidCommand = CreateMismatch("this sequence is shorter");
         return true;
     }
 
@@ -157,13 +159,28 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         try
         {
             if (command is null) throw new ArgumentNullException(nameof(command), "A command of the stream is null");
-            window.Add(new(answers) { Prepared = streams.Channel.Prepare(command, idempotencyKey: null) });
+            var prepared = streams.Channel.Prepare(command, idempotencyKey: null);
+            if (expectsOverlap) CheckOverlap(prepared);
+            else window.Add(new(answers) { Prepared = prepared });
         }
         catch (Exception failure)
         {
             invalidCommand = failure;
         }
     }
+
+    private void CheckOverlap(PreparedCommand command)
+    {
+        if (StreamProgress.GetFingerprint(command.Bytes.Span) != start.LastCommand)
+            throw CreateMismatch("this sequence has another command in the place of the last one");
+
+        expectsOverlap = false;
+    }
+
+    private RaftRequestException CreateMismatch(string difference) => new(new RequestOutcome.Rejected(RejectionCause.StreamMismatch,
+        TextFormat.Invariant($"the stream '{((StreamName)name).Text}' has applied {start.AppliedCount} commands, but {difference}. ")
+        + "Give each sequence its own name, skip exactly as many commands as your function is told, and put no new id or time into a "
+        + "command. If it is the same sequence, continue under a new name, after the applied commands"));
 
     private Task<ClientSession> GetSession() => requests.ForCaller(FindOrOpenSession());
 
@@ -187,19 +204,27 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private async Task<bool> TryClaim(string text, ClientSession next)
     {
         var claim = new Payload.ClaimStream(text, next.Id) { Previous = earlierSession?.Id ?? SessionId.None };
-        long count;
+        StreamProgress progress;
         try
         {
-            count = await streams.ClaimForAttempt(claim, next, cancellationToken).ContinueInline();
+            progress = await streams.ClaimForAttempt(claim, next, cancellationToken).ContinueInline();
         }
         catch (RaftRequestException failure) when (failure.Cause == RejectionCause.SessionExpired)
         {
             return false;
         }
 
-        if (earlierSession is null) source.Start = count;
-        else if (count != source.Start + appliedCount) throw CreateExpired(earlierSession);
+        if (earlierSession is null) BeginAfter(progress);
+        else if (progress.AppliedCount != start.AppliedCount + appliedCount) throw CreateExpired(earlierSession);
         return true;
+    }
+
+    /// <remarks>The source is read only once, because it may be a connection. So it begins one command early, for the comparison.</remarks>
+    private void BeginAfter(StreamProgress progress)
+    {
+        start = progress;
+        expectsOverlap = progress.LastCommand != 0;
+        source.Start = progress.AppliedCount - (expectsOverlap ? 1 : 0);
     }
 
     private static Exception CreateExpired(ClientSession session)

@@ -46,8 +46,8 @@ internal sealed class CommandStreams<TCommand, TResult>(
     public Task<ClientSession> OpenSessionForAttempt(CancellationToken cancellationToken) =>
         RepeatWithoutLimit(end => channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken);
 
-    /// <summary>Claims a stream, and returns the number of its applied commands. It waits through an outage.</summary>
-    public Task<long> ClaimForAttempt(Payload.ClaimStream claim, ClientSession session, CancellationToken cancellationToken) =>
+    /// <summary>Claims a stream, and returns how far it has come. It waits through an outage.</summary>
+    public Task<StreamProgress> ClaimForAttempt(Payload.ClaimStream claim, ClientSession session, CancellationToken cancellationToken) =>
         RepeatWithoutLimit(end => channel.ClaimStream(claim, session.ClusterIdentity, end, cancellationToken), cancellationToken);
 
     /// <summary>Returns whether a stream waits and tries again. A cluster without space is an outage too, and has an alarm.</summary>

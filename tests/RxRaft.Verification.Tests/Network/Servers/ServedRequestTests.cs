@@ -170,18 +170,19 @@ public sealed class ServedRequestTests
     {
         new Cluster(world, 1).Start();
         var remote = new CounterClient(world, 20, [1]).Remote;
-        world.Check(RunStream() == 0 && RunStream() == 3, "A named stream continues");
+        var commands = Enumerable.Range(0, 6).Select(_ => new Padded(world.NextNumber())).ToArray();
+        world.Check(RunStream(commands[..3]) == 0 && RunStream(commands) == 2, "A named stream continues at its last command");
         _ = remote.Client.ForgetStreamAsync("import");
         world.Run(100);
-        world.Check(RunStream() == 0, "A named stream can be forgotten");
+        world.Check(RunStream([.. commands[..3].Select(_ => new Padded(world.NextNumber()))]) == 0, "A named stream can be forgotten");
 
-        long RunStream()
+        long RunStream(Padded[] sequence)
         {
             var start = -1L;
-            var results = remote.ProposeResumable("import", applied =>
+            var results = remote.ProposeResumable("import", count =>
             {
-                start = applied;
-                return Observable.Range(0, 3).Select(_ => new Padded(world.NextNumber()));
+                start = count;
+                return sequence.Skip((int)count).ToObservable();
             }).Record();
             world.Await(() => results is { IsCompleted: true, Items.Count: 3 }, 300, "A stream completes");
             return start;
