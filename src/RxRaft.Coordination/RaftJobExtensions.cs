@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 using RxRaft;
 using RxRaft.Coordination;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
@@ -49,7 +48,7 @@ public static class RaftJobExtensions
         services.TryAddScoped<T>();
         services.TryAddScoped(provider => provider.GetRequiredService<WorkContext>() as JobContext
             ?? throw new InvalidOperationException($"Only a job has a {nameof(JobContext)}: inject {nameof(WorkContext)}"));
-        services.AddSingleton<IHostedService>(provider =>
+        services.AddHostedService<JobStarter>().AddSingleton<IJobHost>(provider =>
         {
             services.RequireDependencies(typeof(T), provider);
             return new JobHost<T>(provider, group, schedule, options);

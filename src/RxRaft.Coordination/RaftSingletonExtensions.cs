@@ -133,7 +133,6 @@ public static class RaftSingletonExtensions
     private static void AddProxy(IServiceCollection services, int position, SingletonRegistration added)
     {
         WorkerRegistration.Find(services)!.Singletons.Add(added);
-        services.Insert(position, ServiceDescriptor.Singleton<IHostedService, SingletonProxy>(
-            provider => new(provider.GetRequiredService<SingletonGroups>().Add(added))));
+        services.Insert(position, added.Proxy);
     }
 }

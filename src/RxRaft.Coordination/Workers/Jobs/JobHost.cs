@@ -6,14 +6,14 @@ using Microsoft.Extensions.Hosting;
 namespace RxRaft.Coordination;
 
 /// <summary>Keeps a process in a group with one partition, whose owner runs a job.</summary>
-internal sealed class JobHost<T>(IServiceProvider services, string group, JobSchedule schedule, JobOptions options) : IHostedService
+internal sealed class JobHost<T>(IServiceProvider services, string group, JobSchedule schedule, JobOptions options) : IJobHost
     where T : IScheduledJob
 {
     private readonly RaftWorkers workers = services.GetRequiredService<RaftWorkers>();
     private readonly IServiceScopeFactory scopes = services.GetRequiredService<IServiceScopeFactory>();
 
     /// <remarks>It joins after all hosted services have started, because one of them may migrate the database, or fail.</remarks>
-    public Task StartAsync(CancellationToken cancellationToken)
+    public void Start()
     {
         workers.Services.HealthChecks.Require(options.HealthCheck);
         workers.Services.Work.Expect(group);
@@ -21,11 +21,7 @@ internal sealed class JobHost<T>(IServiceProvider services, string group, JobSch
         var runner = new JobRunner(group, schedule, JobDefinition.Create(schedule, options), RunAttemptAsync, workers.Services, process);
         runner.Open();
         services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => Join(runner));
-        return Task.CompletedTask;
     }
-
-    /// <remarks>The workers leave all their groups by themselves.</remarks>
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     private void Join(JobRunner runner)
     {

@@ -16,15 +16,17 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
 
     private readonly IProcessEnvironment process = services.GetRequiredService<IProcessEnvironment>();
     private readonly SortedDictionary<string, SingletonGroup> groups = new(StringComparer.Ordinal);
+    private readonly Queue<SingletonRegistration> unconstructed = new(SortByProxy(registration));
     private bool isDisposed;
 
     /// <remarks>In a test, its disposal hands the work over. What that needs is resolved before, and so is disposed afterwards.</remarks>
     public static SingletonGroups Create(IServiceProvider services) =>
         new(services, services.GetRequiredService<RaftWorkers>(), services.GetRequiredService<WorkerRegistration>());
 
-    /// <summary>Called for each service while the host constructs its hosted services. A test may have removed some.</summary>
-    public IProxyTarget Add(SingletonRegistration added)
+    /// <summary>Called by each proxy, while the host constructs its hosted services in their order.</summary>
+    public IProxyTarget AddNext()
     {
+        var added = unconstructed.Peek();
         Validate(added);
 
         var name = added.Name;
@@ -32,7 +34,9 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
             group = groups[name] = added.OnLeaseLost == OnLeaseLost.Restart
                 ? new RestartableGroup(services, name)
                 : new StartOnceGroup(services, name);
-        return group.Add(added);
+        var target = group.Add(added);
+        unconstructed.Dequeue();        // not earlier, so that another attempt to construct the proxy gets the same exception
+        return target;
     }
 
     /// <remarks>They join after all hosted services have started, because one of those may migrate the database, or fail.</remarks>
@@ -61,6 +65,11 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
     }
 
     public void Dispose() => _ = DisposeAsync().AsTask();
+
+    /// <summary>Returns the services in the order of their proxies, and then those whose proxies are no longer registered.</summary>
+    /// <remarks>Such a proxy is never constructed, unless a decorator has replaced its registration.</remarks>
+    private static IEnumerable<SingletonRegistration> SortByProxy(WorkerRegistration registration) =>
+        registration.Singletons.OrderBy(one => (uint)registration.Builder.Services.IndexOf(one.Proxy));
 
     private static Task ReleaseAsync(IEnumerable<StartOnceGroup> ended) => Task.WhenAll(ended.Select(group => group.ReleaseAsync()));
 

@@ -5,8 +5,10 @@ using Microsoft.Extensions.Hosting;
 namespace RxRaft.Coordination;
 
 /// <summary>Takes the place of a singleton service among the hosted services. So the host constructs, watches and stops it.</summary>
-internal sealed class SingletonProxy(IProxyTarget service) : BackgroundService, IHostedLifecycleService, IAsyncDisposable
+internal sealed class SingletonProxy(SingletonGroups groups) : BackgroundService, IHostedLifecycleService, IAsyncDisposable
 {
+    private readonly IProxyTarget service = groups.AddNext();
+
     public override Task? ExecuteTask => service.Execution;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -14,6 +14,10 @@ internal sealed record SingletonRegistration(
     /// <summary>Null if a factory or an instance was registered, which need not declare it.</summary>
     public Type? Type => Hosted.ImplementationType;
 
+    /// <summary>What takes the place of <see cref="Hosted"/> among the services.</summary>
+    /// <remarks>It is no factory, because a program such as a migrator removes its background services by their types.</remarks>
+    public ServiceDescriptor Proxy { get; } = ServiceDescriptor.Singleton<IHostedService, SingletonProxy>();
+
     /// <summary>The name of its class, for messages.</summary>
     public string Subject => Type is null ? "A hosted service from AddSingletonServices" : FormatClass(Type);
 

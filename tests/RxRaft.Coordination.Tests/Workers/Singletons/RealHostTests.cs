@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
@@ -54,6 +55,32 @@ public sealed class RealHostTests
             services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit, "shop").Services.RemoveAll<IHostedService>());
 
         Assert.Null(Record.Exception(host.Start));
+    }
+
+    [Fact]
+    public void Program_that_removes_its_background_services_needs_no_singleton_service_or_job()
+    {
+        using var host = Build("Development", services =>
+        {
+            services.AddRaftClient(_ => { }).AddSingletonService<Hasty>(OnLeaseLost.Exit, "shop").AddJob<Unresolvable>("job", "@daily");
+            foreach (var hosted in FindBackgroundServices(services)) services.Remove(hosted);
+        });
+
+        Assert.Null(Record.Exception(host.Start));
+    }
+
+    [Fact]
+    public async Task Singleton_service_starts_if_only_another_one_is_removed()
+    {
+        using var host = Build("Development", services =>
+        {
+            services.AddRaftClient(_ => { }).AddSingletonService<Hasty>(OnLeaseLost.Exit, "a")
+                .AddSingletonService<Service>(OnLeaseLost.Exit, "b");
+            services.Remove(FindBackgroundServices(services)[0]);
+        });
+
+        Assert.False((await StartAsync(host)).IsCancellationRequested);
+        await host.StopAsync();
     }
 
     [Fact]
@@ -133,6 +160,12 @@ public sealed class RealHostTests
         keeper.Step(new LeaseInput.Ended(((LocalLease)keeper.Schedule.Lease).Number, "the process was paused"));
     }
 
+    private static ServiceDescriptor[] FindBackgroundServices(IServiceCollection services) =>
+    [
+        .. services.Where(one => one.ServiceType == typeof(IHostedService))
+            .Where(one => one.ImplementationType?.IsSubclassOf(typeof(BackgroundService)) == true),
+    ];
+
     private void AssertRefused(string remedy, Action<IServiceCollection> register)
     {
         using var host = Build("Development", register);
@@ -160,6 +193,12 @@ public sealed class RealHostTests
             started.SetResult(stoppingToken);
             return Task.CompletedTask;
         }
+    }
+
+    /// <summary>A host that has this job does not start, because it has no such dependency.</summary>
+    private sealed class Unresolvable(Uri address) : IScheduledJob
+    {
+        public Task ExecuteAsync(JobContext context, CancellationToken cancellationToken) => Task.FromResult(address);
     }
 
     private sealed class Hasty(WorkContext work) : BackgroundService
