@@ -62,7 +62,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits) : LeaseStateMachin
         state.Leases.GetNextTimer<WorkerTable>(Wrap));
 
     public override WorkerTable ApplyRestore(WorkerTable state, bool isClone, ApplyContext context) =>
-        JobTable.Restore(state with { Leases = state.Leases.ApplyRestore(context) }, isClone);
+        JobTable.Restore(state with { Leases = state.Leases.ApplyRestore(context) }, isClone, context);
 
     // A command cannot see the limits of this instance.
     public override (WorkerTable State, TResult Result) Apply<TResult>(

@@ -27,7 +27,8 @@ internal closed record JobInput
 
     public sealed record Requested(JobAction Action, string Author) : JobInput;
 
-    public sealed record Restored(bool IsClone) : JobInput;
+    /// <param name="YieldsToLater">Whether an open occurrence is given up if a later one is due. From library level 2.</param>
+    public sealed record Restored(bool IsClone, bool YieldsToLater = false) : JobInput;
 }
 
 /// <summary>What an operator can do with a job that exists.</summary>

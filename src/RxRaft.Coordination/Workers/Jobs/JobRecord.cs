@@ -82,7 +82,7 @@ public enum JobReason
     /// <summary><see cref="JobOptions.MaxAttempts"/> attempts have failed. A manual execution of a paused job has one attempt.</summary>
     NoAttemptsLeft,
 
-    /// <summary>The occurrence had failed, and a later occurrence was due before its next attempt.</summary>
+    /// <summary>The occurrence had failed or was open in a restored backup, and a later one was due before its next attempt.</summary>
     Superseded,
 
     /// <summary>Its <see cref="JobOptions.StartingDeadline"/> had passed.</summary>

@@ -31,9 +31,7 @@ internal static class JobReducer
             JobInput.OwnerLost(var hasCrashed) => current.LoseOwner(hasCrashed),
             JobInput.Returned(var holder) => current with { Failures = current.Failures?.WithoutCrash(holder) },
             JobInput.Requested(var action, var author) => current.ApplyAction(action, author),
-
-            // A clone that ran its jobs would send the real invoices again.
-            JobInput.Restored(var isClone) => current.LoseOwner(hasCrashed: false).Then(one => isClone ? one.Pause(CloneAuthor) : one),
+            JobInput.Restored restored => current.LoseOwner(hasCrashed: false).Then(one => one.Restore(restored)),
         };
         var dueSince = state.IsDue ? Dates.Min(state.DueSince ?? now, now) : default(DateTimeOffset?);
         return new(state with { Version = job.Version + 1, DueSince = dueSince }, effects);
@@ -51,6 +49,19 @@ internal static class JobReducer
         LastCompleted = job.LastCompleted > now ? null : job.LastCompleted,
         TooLate = job.TooLate > now ? null : job.TooLate,
     };
+
+    /// <remarks>Later occurrences may have run in the lost history. So the open one waits like a retry, which they supersede.</remarks>
+    private static Next Restore(this JobState job, JobInput.Restored restored)
+    {
+        if (restored.YieldsToLater && job.Current is { } run)
+        {
+            var isRequested = run.IsRequested && job.PausedBy is not null;      // nothing supersedes it in a pause
+            job = job with { Current = run with { RetryAt = run.RetryAt ?? job.Clock, IsRequested = isRequested } };
+        }
+
+        // A clone that ran its jobs would send the real invoices again.
+        return restored.IsClone ? job.Pause(CloneAuthor) : job;
+    }
 
     private static bool Accepts(this JobState job, JobInput.Ready ready, DateTimeOffset now) =>
         !job.IsRunning && ready.Calendar is { } calendar && calendar.Fits(job.GetPosition())

@@ -74,18 +74,10 @@ internal sealed class JobRunner(
         }
     }
 
-    private JobCalendar? CreateCalendar(JobPosition? position)
-    {
-        if (position is null) return null;
-        if (position.Definition.HasScheduleOf(definition)) return new AlignedSchedule(schedule, position).CreateCalendar();
-
-        // Of a schedule that this process cannot read, only the next occurrence is known.
-        var past = JobSchedule.TryParse(position.Definition) is { } old ? new AlignedSchedule(old, position) : null;
-        var calendar = JobCalendar.Create(position, past is null ? GetKnownNext : past.GetNext, schedule.GetNext);
-        return calendar with { NextOffset = schedule.Zone.GetUtcOffset(calendar.Next) };
-
-        DateTimeOffset GetKnownNext(DateTimeOffset after) => after < position.Next ? position.Next : Dates.Never;
-    }
+    private JobCalendar? CreateCalendar(JobPosition? position) =>
+        position is null ? null
+        : position.Definition.HasScheduleOf(definition) ? new AlignedSchedule(schedule, position).CreateCalendar()
+        : ScheduleChange.CreateCalendar(position, schedule);
 
     /// <summary>Emits once: the position for the next calendar, or null if the owner has to ask for one.</summary>
     /// <param name="known">Null if the cluster no longer takes this process for the owner. The cancellation is then on its way.</param>

@@ -20,6 +20,9 @@ internal sealed class JobSchedule(string cron, TimeZoneInfo zone, Func<DateTime,
 
     public TimeZoneInfo Zone => zone;
 
+    /// <inheritdoc cref="CronSyntax.IsInterval"/>
+    public bool IsInterval => isInterval;
+
     /// <exception cref="ArgumentException">The expression is invalid, ambiguous or never due.</exception>
     public static JobSchedule Parse(string job, string cron, TimeZoneInfo zone)
     {

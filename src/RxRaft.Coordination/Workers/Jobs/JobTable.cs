@@ -71,8 +71,11 @@ internal static class JobTable
         return WorkerResult.Done;
     }
 
-    public static WorkerTable Restore(WorkerTable table, bool isClone) => table.Jobs.Aggregate(table, (current, job) =>
-        Replace(current, job.Key, job.Value.Step(new JobInput.Restored(isClone), job.Value.Clock).State));
+    public static WorkerTable Restore(WorkerTable table, bool isClone, ApplyContext context)
+    {
+        var restored = new JobInput.Restored(isClone, YieldsToLater: context.HasLibraryLevel(2));
+        return table.Jobs.Aggregate(table, (current, job) => Replace(current, job.Key, job.Value.Step(restored, job.Value.Clock).State));
+    }
 
     /// <summary>Tells the job of a group, if it is one, that an ownership has ended.</summary>
     public static void LoseOwner(WorkerEditor table, string group, bool hasCrashed)

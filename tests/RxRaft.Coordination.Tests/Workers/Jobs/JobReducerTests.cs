@@ -117,6 +117,20 @@ public sealed class JobReducerTests
         Assert.Equal((true, 0), (Ask(hours: 4), job.Current!.Failures));
     }
 
+    [Theory]
+    [InlineData(1, 99, 3)]
+    [InlineData(2, 99, 99)]
+    [InlineData(2, 5, 3)]
+    public void Restored_occurrence_yields_to_a_later_one_from_library_level_2(int level, int hours, int expected)
+    {
+        Ask(hours: 3);
+        var table = new WorkerTable();
+        table = table with { Jobs = table.Jobs.Add("job:report", job) };
+        job = JobTable.Restore(table, isClone: false, new() { LibraryLevel = level }).Jobs["job:report"];
+
+        Assert.Equal((true, Midnight.AddHours(expected)), (Ask(hours), job.Current!.Occurrence));
+    }
+
     [Fact]
     public void Clone_runs_no_job_until_it_is_resumed()
     {
