@@ -29,6 +29,7 @@ internal sealed class LiveQuery<TState> : ILiveQuery
     private readonly Sweep sweep;
     private readonly ObserverScheduler scheduler;
     private AppliedState<TState> current;
+    private (long Epoch, ulong Index) changedAt;        // the version since which the state has been the same
     private object? boxedState;
     private long evaluations;
 
@@ -91,6 +92,7 @@ internal sealed class LiveQuery<TState> : ILiveQuery
         for (var i = 0; i < due.Length; i++)
         {
             if (i == 0 || due[i].State.Version != current.Version) MoveTo(due[i].State);
+            if (keys is not null) VerifyAwaited(due[i].Syncs);
             rounds.Finish(this, due[i]);
         }
 
@@ -114,6 +116,20 @@ internal sealed class LiveQuery<TState> : ILiveQuery
         AddJoiners();
     }
 
+    /// <summary>Runs the query for the views that wait until they are current, because that must not depend on declared keys.</summary>
+    private void VerifyAwaited(IEnumerable<LiveView> views)
+    {
+        var evaluationsBefore = evaluations;
+        foreach (var subscription in views.SelectMany(view => view.Subscriptions).Where(one => one.Query == query))
+        {
+            var result = results.GetValueOrDefault(subscription.Argument);
+            var mayBeStale = result?.EvaluatedAt.CompareTo(changedAt) < 0;
+            if (mayBeStale && Refresh(result!)) OnCorrected(result!);
+        }
+
+        evaluations = evaluationsBefore;        // as for the sweep
+    }
+
     private void OnCorrected(LiveResult result)
     {
         keys?.ReportStale(result);
@@ -122,6 +138,7 @@ internal sealed class LiveQuery<TState> : ILiveQuery
 
     private void RefreshChanged(AppliedState<TState> before)
     {
+        changedAt = current.Version;
         if (keys is null
             || (!services.ChecksEachState && keys.HasTooManyCommands(before, current, results.Count))
             || keys.FindChanged(before, current) is not { } named)
@@ -158,6 +175,7 @@ internal sealed class LiveQuery<TState> : ILiveQuery
     private QueryValue? Evaluate(LiveResult result, bool needsValue)
     {
         evaluations++;
+        result.EvaluatedAt = current.Version;
         try
         {
             return result.Evaluate(current.Entry.Index, boxedState, needsValue);

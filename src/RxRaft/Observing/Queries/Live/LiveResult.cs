@@ -23,6 +23,9 @@ internal abstract class LiveResult
     /// <summary>The serializer is stopped when the result exceeds the largest frame limit of its observers.</summary>
     public int MaxFrameBytes { get; set; }
 
+    /// <summary>The version of the last state for which the query has run.</summary>
+    public (long Epoch, ulong Index) EvaluatedAt { get; set; }
+
     /// <summary>That of the latest value; null before the first.</summary>
     public Fingerprint? Fingerprint { get; protected set; }
 
