@@ -27,6 +27,7 @@ internal sealed class SimulatedLog(SimulatedCluster cluster, VirtualProcess proc
         // A host that is stopped while it waits for its settings logs that as an error.
         var isCancelledStart = eventId.Name == "HostedServiceStartupFaulted" && exception is OperationCanceledException;
         if (isOfHost && isFailure && !isCancelledStart && exception is not null) Fail($"{message}. {exception.Message}", exception);
+        if (isOfHost && eventId.Name == nameof(LogMessages.FeedFilterWrong)) Fail(message, exception: null);
         cluster.PublishEvent(new SimulationEvent.Logged(cluster.Now, process.Name, $"{level}", category, message, exception));
     }
 

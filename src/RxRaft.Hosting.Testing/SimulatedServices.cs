@@ -22,9 +22,9 @@ public static class SimulatedServices
     /// <see cref="TimeProvider"/> and <see cref="IScheduler"/>.
     /// </param>
     /// <param name="failOnExceptions">
-    /// Whether the test fails if a hosted service, leader work, work on a partition or an observer of the node throws. If not, the
-    /// exception is logged and handled as in production. An exception that would crash a real process, for example in a timer's callback,
-    /// always fails the test.
+    /// Whether the test fails if a hosted service, leader work, work on a partition or an observer of the node throws, or if a filter of
+    /// the change feed misses a command. If not, that is logged and handled as in production. An exception that would crash a real process,
+    /// for example in a timer's callback, always fails the test.
     /// </param>
     /// <remarks>
     /// A failure is a <see cref="PropertyViolationException"/> from the call that advances time. The test also fails if a service starts a

@@ -61,7 +61,7 @@ public sealed class IdempotencyExamples
         var ledger = app.Services.GetRequiredService<IRaftClient<Accounts>>();
 
         // begin-snippet: idempotency-resumable
-        var import = ledger.ProposeResumable("transfers-2030-01.csv", applied => transfers.Skip((int)applied));
+        var import = ledger.ProposeResumable("transfers-2030-01.csv", count => transfers.Skip((int)count));
         await import.Retry(3).ForEachAsync(left => Console.WriteLine(left));
         // end-snippet
 

@@ -50,6 +50,7 @@ internal sealed class NodeFactory(
                 CreateExecutionLog       = work => workLogger.CreateExecutionLog(work, "this node leads", write => write()),
                 LogMissingCheck    = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).CheckUnavailable,
                 LogWrongKeys       = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory)).QueryKeysWrong,
+                LogWrongFilter     = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory)).FeedFilterWrong,
                 Outboxes           = options.RequiresOutboxHandlers ? [.. handled] : null,
             };
 

@@ -38,7 +38,7 @@ public sealed record SimulationFailure
     /// <summary>The property that a command has the same effect and result on every node, and in every process.</summary>
     public const string Determinism = "Determinism";
 
-    /// <summary>The property that the <c>ChangedBy</c> of a query names each observed result that a command changes.</summary>
+    /// <summary>The property that <c>ChangedBy</c>, or a filter of the change feed, misses no change that is observed.</summary>
     public const string QueryKeys = "Query Keys";
 
     /// <summary>

@@ -60,7 +60,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         Shortages = new(Runtime.View, isMeasuring: () => Applier!.Meter is { IsOutrun: true }, key => Applier!.FindOutcome(key));
         Queries = new(Id, definition);
         Feed = new(
-            definition, Runtime.View, Runtime.Clients.Internal, Runtime.Threads.Timers, Runtime.Threads.Observers,
+            definition, Runtime.View, Runtime.Clients.Internal, Runtime.Threads.Timers, Runtime.Threads.Observers, CreateFilterChecks(),
             isUntrusted: () => progress.IsStateUntrusted);
         Runtime.Observers.EndWithNode(Feed.OnStopped);
         LiveQueries = StartLiveQueries();
@@ -172,6 +172,19 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         return new SampledStateMachine<TState>(Definition, depth, () => Runtime.View.Now, finding);
     }
 
+    /// <remarks>A simulated host fails its test for the entry in its log, as for other mistakes from which production recovers.</remarks>
+    private FilterChecks<TState> CreateFilterChecks()
+    {
+        var (simulation, host) = (Runtime.Options.Simulation, Runtime.Options.Host);
+        var isExact = simulation is { ReportWrongKeys: not null, DrawQueryCost: null };
+        return new(StateMachine.StateSerializer, () => Runtime.View.Now, isExact, host?.LogWrongFilter ?? ReportWithoutHost);
+
+        void ReportWithoutHost(string problem) => (simulation.ReportWrongKeys ?? WriteToStandardError)(problem, null);
+    }
+
+    private void WriteToStandardError(string problem, Exception? failure) =>
+        Console.Error.WriteLine($"RxRaft at {Id}: {problem} {failure}");
+
     private LiveQueries<TState> StartLiveQueries()
     {
         var (options, threads) = (Runtime.Options, Runtime.Threads.Observers.CreateFairShare());
@@ -193,7 +206,5 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
             : threads;
 
         MonotonicTime Now() => Runtime.View.Now;
-
-        void WriteToStandardError(string problem, Exception? failure) => Console.Error.WriteLine($"RxRaft at {Id}: {problem} {failure}");
     }
 }

@@ -174,7 +174,7 @@ internal sealed class FeedSender<TState> : IFeedSender
         try
         {
             var buffer = new ArrayBufferWriter<byte>();
-            source.StateMachine.StateSerializer.Serialize(reader.SelectState(reset.State), buffer);
+            source.StateMachine.StateSerializer.Serialize(reader.SelectState(reset), buffer);
             message = new() { Position = reset.Position.ToWire(), Reset = (int)reset.Cause };
             unsent = buffer.WrittenMemory;
             stateBytes = buffer.Capacity;

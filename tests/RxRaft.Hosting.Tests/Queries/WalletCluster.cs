@@ -20,7 +20,7 @@ public abstract class WalletCluster : VirtualCluster
     private protected int MaxLevel { get; set; } = 1;
 
     private protected IEnumerable<string> Reports =>
-        log.GetSnapshot().Where(record => record.Id.Name == "QueryKeysWrong").Select(record => record.Message);
+        log.GetSnapshot().Where(record => record.Id.Name is "QueryKeysWrong" or "FeedFilterWrong").Select(record => record.Message);
 
     private protected static List<T> Collect<T>(IObservable<T> source)
     {
@@ -29,11 +29,12 @@ public abstract class WalletCluster : VirtualCluster
         return items;
     }
 
-    private protected void Start(Mode mode, int seed = 1, RaftQuery[]? queries = null, int maxObservers = 10_000)
+    private protected void Start(
+        Mode mode, int seed = 1, RaftQuery[]? queries = null, int maxObservers = 10_000, bool failOnExceptions = true)
     {
         var random = new Random(seed);
         var options = SimulatedClusterOptions.Create(nodes: 3, (ulong)seed) with { CheckDeterminism = false, CustomizeNode = Customize };
-        Create(options, Register, failOnExceptions: queries is null).Start();
+        Create(options, Register, failOnExceptions && queries is null).Start();
         client = Cluster.AddClient("web", services => services.AddRaftClient(_ => { }).AddStateMachine(new WalletMachine(2)));
         Advance(5);
 

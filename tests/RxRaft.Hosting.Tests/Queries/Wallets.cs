@@ -60,6 +60,18 @@ internal sealed class WalletMachine(int maxLevel = 1, RaftQuery[]? queries = nul
     public static readonly FeedFilter<Wallets, int> Payments =
         new("payments", (wallets, _) => wallets, keys: (command, _) => command is Pay pay ? [pay.Owner] : []);
 
+    /// <summary>It includes only payments, although other commands change a wallet too.</summary>
+    public static readonly FeedFilter<Wallets, int> IncompleteWallet =
+        new("incomplete-wallet", Select, keys: (command, _) => command is Pay pay ? [pay.Owner] : []);
+
+    public static readonly FeedFilter<Wallets, int> Wallet = new("wallet", Select, (command, result, owner) => command switch
+    {
+        Pay pay => pay.Owner == owner,
+        Move move => move.From == owner || move.To == owner,
+        Raffle => (int)result! == owner,
+        _ => command is Bonus,
+    });
+
     public override IEnumerable<RaftQuery> Queries => queries ?? base.Queries;
 
     public override Wallets InitialState => new(ImmutableSortedDictionary<int, long>.Empty);
@@ -100,4 +112,6 @@ internal sealed class WalletMachine(int maxLevel = 1, RaftQuery[]? queries = nul
     }
 
     public override Wallets UpgradeState(Wallets state, int featureLevel) => state.AddToAll(1_000);
+
+    private static Wallets Select(Wallets wallets, int owner) => new(wallets.Balances.Clear().Add(owner, wallets.Get(owner)));
 }

@@ -140,6 +140,9 @@ internal static partial class LogMessages
     [LoggerMessage(35, LogLevel.Error, "{Problem}")]
     public static partial void QueryKeysWrong(this ILogger logger, string problem, Exception? failure);
 
+    [LoggerMessage(39, LogLevel.Error, "{Problem}")]
+    public static partial void FeedFilterWrong(this ILogger logger, string problem);
+
     [LoggerMessage(31, LogLevel.Information, "{Node} has handled an operator's request '{Request}', received at {Receiver}: {Result}")]
     public static partial void OperatorRequestEnded(
         this ILogger logger, NodeId node, string request, NodeId receiver, string result);

@@ -21,6 +21,9 @@ internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
     /// <summary>Logs a wrong <c>ChangedBy</c>, with its exception if it has thrown. If it is null, that goes to standard error.</summary>
     public Action<string, Exception?>? LogWrongKeys { get; init; }
 
+    /// <summary>Logs that a filter of the change feed has missed a command. If it is null, that goes to standard error.</summary>
+    public Action<string>? LogWrongFilter { get; init; }
+
     public WorkTracker Work { get; init; } = WorkTracker.None;
 
     /// <summary>The outboxes for which the application has handlers; null if none needs one.</summary>

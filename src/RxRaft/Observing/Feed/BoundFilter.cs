@@ -5,6 +5,8 @@ namespace RxRaft;
 /// <summary>A filter with its argument.</summary>
 internal sealed record BoundFilter<TState>(Func<TState, TState> SelectState, Func<ICommand<TState>, RaftResult, bool> Includes)
 {
+    public required string Name { get; init; }
+
     /// <summary>Not null if the filter includes exactly the commands that have this key.</summary>
     public (ChangeKey Key, CommandKeys<ICommand<TState>, RaftResult> GetKeys)? Keyed { get; init; }
 }

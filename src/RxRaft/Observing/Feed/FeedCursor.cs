@@ -48,6 +48,9 @@ internal sealed class FeedCursor<TState> : IDisposable
 
     public FeedPosition? Position { get; private set; }
 
+    /// <summary>Whether the node trusts its states, and has confirmed that the position is in their history.</summary>
+    public bool IsInHistory => isPositionKnown && !feed.IsUntrusted;
+
     /// <summary>Not null when the node has stopped, and all was read. It contains the reason of a halt, or null.</summary>
     public StrongBox<Exception?>? End { get; private set; }
 
@@ -64,6 +67,14 @@ internal sealed class FeedCursor<TState> : IDisposable
         if (page is null) End = end;
         else Position = page.Position;
         return page;
+    }
+
+    /// <summary>Moves to the latest state, and returns it as a reset. Call it only when the cursor has a position.</summary>
+    public FeedPage<TState> Reset(ResetCause cause)
+    {
+        var (entry, state) = feed.Window.Latest;
+        Position = new(feed.History, entry);
+        return CreateReset(Position.Value, state, cause);
     }
 
     /// <summary>Runs an action once, outside the node, when there may be more to read.</summary>

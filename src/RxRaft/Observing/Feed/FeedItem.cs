@@ -25,6 +25,7 @@ public closed record FeedItem<TState>
             {
                 ResetCause.TooOld => "the next commands are no longer kept. Allow a reset, or raise MaxFeedCommands and MaxFeedBytes",
                 ResetCause.Upgrade => "a new feature level has changed the state. Allow a reset",
+                ResetCause.FilterMissed => "the filter has left out a command that changes its part of the state. Correct the filter",
                 _ => "the position is not in the history of this cluster, which may have been restored. Allow a reset",
             }));
     }
@@ -87,4 +88,7 @@ public enum ResetCause
 
     /// <summary><c>UpgradeState</c> or <c>ApplyRestore</c> has changed the state. The subscriber misses no command.</summary>
     Upgrade = 3,
+
+    /// <summary>The filter has left out a command that changes its part of the state. The reset contains its effect.</summary>
+    FilterMissed = 4,
 }

@@ -2,17 +2,26 @@ namespace RxRaft;
 
 /// <summary>Walks through the pages of a cursor and their commands, with a filter: for a local or a remote subscriber.</summary>
 /// <remarks>One call at a time. After <see cref="ReadPage"/>, take the page's item, or else its commands one by one.</remarks>
-/// <param name="filter">Null for the whole feed.</param>
-/// <param name="share">Null for a local subscriber.</param>
-internal sealed class FeedReader<TState>(NodeFeed<TState> feed, FeedPosition? after, BoundFilter<TState>? filter, Share? share = null)
-    : IDisposable
+internal sealed class FeedReader<TState> : IDisposable
 {
+    private readonly NodeFeed<TState> feed;
+    private readonly BoundFilter<TState>? filter;
+    private readonly FilterCheck<TState>? check;
     private FeedPage<TState>? page;      // only while it has commands left: a state must not stay in memory
     private int nextCommand;
     private bool wasDecoded;
     private ICommand<TState>? filtered;                             // the command that the filter has seen last
 
-    public FeedCursor<TState> Cursor { get; } = new(feed, after, filter, share ?? Share.OfNode);
+    /// <param name="filter">Null for the whole feed.</param>
+    /// <param name="share">Null for a local subscriber.</param>
+    public FeedReader(NodeFeed<TState> feed, FeedPosition? after, BoundFilter<TState>? filter, Share? share = null)
+    {
+        (this.feed, this.filter) = (feed, filter);
+        Cursor = new(feed, after, filter, share ?? Share.OfNode);
+        check = filter is null ? null : new(feed.FilterChecks, feed.Window, filter, after?.Index);
+    }
+
+    public FeedCursor<TState> Cursor { get; }
 
     public bool HasFilter => filter is not null;
 
@@ -28,7 +37,7 @@ internal sealed class FeedReader<TState>(NodeFeed<TState> feed, FeedPosition? af
     {
         if (page is not null) return page;
 
-        var next = Cursor.Read();
+        var next = Cursor.Read() ?? RepairFilter();
         (page, nextCommand) = (next is { Commands.Count: > 0 } ? next : null, 0);
         return next;
     }
@@ -39,10 +48,11 @@ internal sealed class FeedReader<TState>(NodeFeed<TState> feed, FeedPosition? af
         var command = page!.Commands[nextCommand];
         var position = page.Position with { Index = command.Index };
         wasDecoded = filter is not null && !page.IsFiltered;
-        if (!wasDecoded) return (position, command);
+        if (wasDecoded) filtered = feed.Decode(position, command.Bytes);
+        if (wasDecoded && !filter!.Includes(filtered!, command.Result)) return null;
 
-        filtered = feed.Decode(position, command.Bytes);
-        return filter!.Includes(filtered, command.Result) ? (position, command) : null;
+        check?.OnIncluded(command.Index);
+        return (position, command);
     }
 
     /// <summary>Deserializes what <see cref="PeekCommand"/> has returned last, unless the filter has needed that already.</summary>
@@ -54,9 +64,20 @@ internal sealed class FeedReader<TState>(NodeFeed<TState> feed, FeedPosition? af
         if (++nextCommand == page!.Commands.Count) page = null;
     }
 
-    /// <summary>Returns the subscriber's part of the state in a reset. For any thread.</summary>
-    public TState SelectState(TState state) => filter is null ? state : filter.SelectState(state);
+    /// <summary>Returns the subscriber's part of the state in a reset. Call it for each reset, on any thread.</summary>
+    public TState SelectState(FeedItem<TState>.Reset reset) =>
+        check is null ? reset.State : check.OnReset(reset.Position.Index, reset.State);
 
     /// <summary>For any thread.</summary>
-    public void Dispose() => Cursor.Dispose();
+    public void Dispose()
+    {
+        Cursor.Dispose();
+        check?.Dispose();
+    }
+
+    /// <summary>Returns a reset if the filter has missed a change. It runs only when there is nothing to deliver.</summary>
+    private FeedPage<TState>? RepairFilter() =>
+        check is not null && Cursor.IsInHistory && check.FindMissed(Cursor.Position!.Value.Index)
+            ? Cursor.Reset(ResetCause.FilterMissed)
+            : null;
 }

@@ -53,7 +53,8 @@ internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICo
                 Signal(entry.Subscribers, woken);
             }
 
-            if (changes is null || isCaughtUpDue || hasEnded) SignalAll(floor, hasGap: changes is null, woken);
+            var isCheckDue = feed.FilterChecks.IsExact && page.Commands.Count > 0;
+            if (changes is null || isCaughtUpDue || isCheckDue || hasEnded) SignalAll(floor, hasGap: changes is null, woken);
             continues = isRunning = keys.Count > 0 && !hasEnded;
             if (!continues) feed.RemoveIndex(getKeys, this);
         }

@@ -94,7 +94,7 @@ internal sealed class LocalSubscription<TState> : IDisposable
         {
             FeedItem<TState>.Reset { Cause: not ResetCause.Start } reset when !allowReset =>
                 throw FeedItem<TState>.Reset.CreateError(after, reset.Cause),
-            FeedItem<TState>.Reset reset => reset with { State = reader.SelectState(reset.State) },
+            FeedItem<TState>.Reset reset => reset with { State = reader.SelectState(reset) },
             null when reader.HasCommand => TakeCommand(),
             var caughtUp => caughtUp,
         };

@@ -18,18 +18,22 @@ internal sealed class NodeFeed<TState>
 
     public NodeFeed(
         IStateMachine<TState> stateMachine, LocalNodeView node, ClientRequests requests, IScheduler timers, ObserverScheduler observers,
-        Func<bool> isUntrusted)
+        FilterChecks<TState> filterChecks, Func<bool> isUntrusted)
     {
-        (this.node, this.isUntrusted) = (node, isUntrusted);
+        (this.node, this.isUntrusted, FilterChecks) = (node, isUntrusted, filterChecks);
         resultSizes = new(node.State.Options.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
         serializer = stateMachine.CommandSerializer;
         decoded = new(node.State.Options.Limits.FeedLimit);
         Observers = observers;
         Window = new(stateMachine.InitialState, node.State.Options.Limits);
         Signal = new(observers);
-        Confirmations = new(
-            node, timers, () => requests.Read(() => Window.Latest.Entry.Index, requests.CreateDeadline(), CancellationToken.None),
-            Signal.Raise);
+        Confirmations = new(node, timers, () => requests.Read(Confirm, requests.CreateDeadline(), CancellationToken.None), Signal.Raise);
+
+        LogIndex Confirm()
+        {
+            filterChecks.Checkpoints.Pin();
+            return Window.Latest.Entry.Index;
+        }
     }
 
     /// <summary>Raised after each entry of this state machine and each snapshot, on the thread that applies them.</summary>
@@ -45,6 +49,8 @@ internal sealed class NodeFeed<TState>
     public FeedSignal Signal { get; }
 
     public FeedConfirmations Confirmations { get; }
+
+    public FilterChecks<TState> FilterChecks { get; }
 
     /// <summary>None until the node has joined. A restore puts the new identity into every configuration of the old log.</summary>
     public ClusterIdentity History => node.State.Configuration.Metadata.Identity;
@@ -85,12 +91,14 @@ internal sealed class NodeFeed<TState>
     {
         var resultSize = command is { } applied ? resultSizes.Measure(applied.Result, applied.Bytes.Length, state) : 0;
         Window.Append(command, resultSize, entry, state, isConfiguration);
+        if (command is { } last) FilterChecks.Checkpoints.Add(entry.Index, state, last.Bytes);
         Signal.Raise();
         Advanced?.Invoke();
     }
 
     public void OnRestored(LogPosition last, TState state)
     {
+        FilterChecks.Checkpoints.Clear();
         Window.Restore(last, state);
         Signal.Raise();
         Advanced?.Invoke();

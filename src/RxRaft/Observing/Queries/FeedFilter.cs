@@ -11,7 +11,8 @@ namespace RxRaft;
 /// Nodes and clients share its definition, as with a query: see <see cref="RaftStateMachine.Queries"/>.
 /// Its functions run at a node, on a thread of RxRaft, and must not change their arguments.
 /// They delay the other subscriptions of the same client. If one throws, the subscription fails. The function <c>keys</c> runs for all
-/// subscribers of its filter together, so it delays or fails them all.
+/// subscribers of its filter together, so it delays or fails them all. The node also calls <c>selectState</c> from time to time, to find
+/// commands that the filter should have included: see <see cref="ResetCause.FilterMissed"/>.
 /// </remarks>
 public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TState>
 {
@@ -68,6 +69,7 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
         var value = serializer.ReadRequest(argument);
         return new(state => selectState(state, value), (command, result) => includes(command, result.Value, value))
         {
+            Name = Name,
             Keyed = getKeys is null ? null : (ChangeKey.CreateChecked(value, serializer.Deserialize(argument)), getKeys),
         };
     }

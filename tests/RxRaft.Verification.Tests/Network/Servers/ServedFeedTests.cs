@@ -81,7 +81,7 @@ public sealed class ServedFeedTests
     public void Filter_that_throws_ends_only_its_feed_and_skipped_commands_cost_no_message() => Script.Play(world =>
     {
         world.HasBadInput = true;
-        var filter = new FeedFilter<Padded, Padded>("none", (state, by) => new(state.Value / by.Value), (_, _, _) => false)
+        var filter = new FeedFilter<Padded, Padded>("none", (_, by) => new(1 / by.Value), (_, _, _) => false)
         {
             ArgumentSerializer = Counter.Plain,
         };

@@ -162,6 +162,7 @@ public sealed class ServedSubscriptionTests
     public void Connection_holds_about_16_MiB_of_states() => Script.Play(world =>
     {
         UseFastSockets(world);
+        world.HasBadInput = true;       // an exception stops the check of a filter at a large state
         var copies = 0;
         var filter = new FeedFilter<Padded, Padded>("large", (_, _) => new(++copies, 8 << 20), (_, _, _) => true)
         {

@@ -26,7 +26,9 @@ internal sealed class Counter(Action<long, long> onApplied) : PlainStateMachine<
 
     /// <summary>The commands whose place is a multiple of the argument, and the state without padding.</summary>
     public static readonly FeedFilter<Padded, Padded> Multiples =
-        new("multiples", (state, _) => new(state.Value), (_, result, of) => ((Padded)result!).Value % of.Value == 0)
+        new(
+            "multiples", (state, of) => new(state.Value - state.Value % Math.Max(1, of.Value)),
+            (_, result, of) => ((Padded)result!).Value % of.Value == 0)
         {
             ArgumentSerializer = Plain,
         };
