@@ -47,8 +47,10 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
             "The change was made, but its result is not available. Do not repeat it: read the current state"),
         RaftRequestException { Cause: RejectionCause.TooLarge } =>
             (Status413PayloadTooLarge, "Rejected", "The request is too large, and has changed no replicated data"),
+        RaftRequestException { Cause: RejectionCause.IdempotencyKeyExpired } => (Status409Conflict, "Unknown",
+            "The request is too old for its idempotency key, and may have been applied before. Do not repeat it: read the current state"),
         RaftRequestException { Cause: RejectionCause.IdempotencyKeyReused } => (Status422UnprocessableEntity, "Rejected",
-            "The idempotency key belongs to another request, which was applied. This one has changed no replicated data: use a new key"),
+            "The idempotency key belongs to an earlier request. This one has changed no replicated data: use a new key"),
         RaftRequestException { Cause: RejectionCause.InvalidValue or RejectionCause.UnknownMember or RejectionCause.ConditionFailed } =>
             (Status422UnprocessableEntity, "Rejected", "The request is not possible as it is, and has changed no replicated data"),
         RaftRequestException { IsRetrySafe: true, Failure: var outcome } =>

@@ -202,6 +202,7 @@ internal static class ReplicatedState
 
         builder.State = stateMachine.Upgrade(builder.State, builder.FeatureLevel, level);
         builder.FeatureLevel = level;
+        builder.RemoveStreamFingerprints();
     }
 
     private static Option<RequestOutcome<TResult>> OpenSession<TState, TResult>(
@@ -271,6 +272,8 @@ internal static class ReplicatedState
             ? ApplyCommand(stateMachine, builder, command)
             : ApplyOncePerKey(stateMachine, builder, key.Value, command);
         session?.Add(builder.LastApplied, sequence, firstUnanswered, outcome.WithoutException());
+        if (session is { HasStream: true } && outcome.IsApplied && builder.LibraryLevel > LibraryLevels.First)
+            session.LastStreamCommand = command;
         return outcome;
     }
 

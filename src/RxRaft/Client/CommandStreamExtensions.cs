@@ -14,7 +14,7 @@ public static class CommandStreamExtensions
     /// cancellation or a restart, use <c>ProposeResumable</c> instead.
     /// </summary>
     /// <param name="client">Proposes them. Results arrive where code after <c>await ProposeAsync</c> runs, or within <c>OnNext</c>.</param>
-    /// <param name="commands">The commands, in their order. Each subscription to the results subscribes to them, and proposes them.</param>
+    /// <param name="commands">The commands, in their order. The subscription to the results subscribes to them, and proposes them.</param>
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
     /// One result for each command, in the same order, one at a time. After the last one it ends as <paramref name="commands"/> ended.
@@ -35,6 +35,10 @@ public static class CommandStreamExtensions
     /// implementation of the client, and when the observer of the results has not returned for a minute.
     /// </para>
     /// <para>
+    /// A second subscription, as by <c>Retry</c>, runs only if the first one has failed without any effect. Otherwise it proposes nothing,
+    /// and fails with the <see cref="CommandStreamException"/> of the first, or else with an <see cref="InvalidOperationException"/>.
+    /// </para>
+    /// <para>
     /// §6.3. The stream has a session of its own, in which the cluster applies a command only after the one before it. If the session
     /// expires while the stream is idle, the stream continues in a new one, unless the cluster was restored.
     /// </para>
@@ -53,14 +57,15 @@ public static class CommandStreamExtensions
     /// <param name="client">Any node, or a remote client.</param>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
     /// <param name="getRemaining">
-    /// Gets the number of commands that earlier attempts have applied, and returns the remaining commands. Called once in each attempt. The
+    /// Gets the number of commands to skip, and returns the remaining commands. That is usually one less than earlier attempts have
+    /// applied: the last applied command is only compared, and has no result. Called once in each attempt. The
     /// commands are subscribed to on a new thread, or at once where a source cannot wait for room, as in virtual time.
     /// </param>
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
     /// One result for each command of this attempt. Each subscription is a new attempt, so <c>Retry</c> is safe. Results that an earlier
-    /// attempt has not delivered are not repeated. It fails as <c>ProposeInOrder</c> does, and also if a later attempt has taken over, or
-    /// if the name is new and the cluster has reached <see cref="Limits.MaxNamedStreams"/>.
+    /// attempt has not delivered are not repeated. It fails as <c>ProposeInOrder</c> does, and also if a later attempt has taken over, if
+    /// the name was used for other commands, or if the name is new and the cluster has reached <see cref="Limits.MaxNamedStreams"/>.
     /// </returns>
     /// <exception cref="ArgumentException">An argument is null, the name is invalid, or the buffer size is not above 0.</exception>
     /// <remarks>
@@ -100,8 +105,15 @@ public static class CommandStreamExtensions
     {
         ArgumentNullException.ThrowIfNull(commands);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bufferSize);
-        return Observable.Create<TResult>(observer =>
-            CreateSubscription<TCommand, TResult>(client, observer, bufferSize, nameof(ProposeInOrder)).Start(propose, commands));
+        var single = new SingleRun();
+        return Observable.Create<TResult>(observer => single.TryBegin() is { } refusal
+            ? Refuse(refusal).Subscribe(observer)
+            : CreateSubscription<TCommand, TResult>(client, observer, bufferSize, nameof(ProposeInOrder))
+                .Start(buffer => single.Watch(propose(buffer)), commands));
+
+        IObservable<TResult> Refuse(Exception refusal) => client is IStreamContext context
+            ? context.Refuse<TResult>(refusal, key: single, nameof(ProposeInOrder))
+            : Observable.Throw<TResult>(refusal);
     }
 
     private static IObservable<TResult> Resume<TCommand, TResult>(

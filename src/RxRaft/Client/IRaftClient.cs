@@ -111,7 +111,7 @@ public interface IRaftClient<TState>
     /// changes of the leader and outages. Commands of other callers may be applied between them. To continue after a failure, a
     /// cancellation or a restart, use <c>ProposeResumable</c> instead.
     /// </summary>
-    /// <param name="commands">The commands, in their order. Each enumeration of the results enumerates them, and proposes them.</param>
+    /// <param name="commands">The commands, in their order. The results can be enumerated once, unless that fails without effect.</param>
     /// <returns>
     /// One result for each command, in the same order. After the last one it ends as <paramref name="commands"/> ended. It throws a
     /// <see cref="CommandStreamException"/> in the same cases as the overload for observables, and an
@@ -131,7 +131,7 @@ public interface IRaftClient<TState>
     /// </summary>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
     /// <param name="getRemaining">
-    /// Gets the number of commands that earlier attempts have applied, and returns the remaining commands. Called once in each attempt,
+    /// Gets the number of commands to skip, and returns the remaining commands. Called once in each attempt,
     /// where code after <c>await ProposeAsync</c> runs.
     /// </param>
     /// <returns>
@@ -189,7 +189,11 @@ public interface IRaftClient<TState>
     /// <exception cref="RaftRequestException">The read has timed out, or the query is unknown, failed or too large.</exception>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
     /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
-    /// <remarks>§6.4. Adds no entry to the log.</remarks>
+    /// <remarks>
+    /// §6.4. A command of this client whose call was cancelled or has an unknown outcome is in the result, or will never be applied. Only
+    /// to ensure that does a read add an entry to the log. If the cluster refuses the entry, as with a full disk, reads fail until a minute
+    /// after that call, and then continue without this guarantee.
+    /// </remarks>
     Task<T> ReadAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default);
 
     /// <summary>Returns an observable that makes one linearizable read for each subscription, as <see cref="ReadAsync"/> does.</summary>

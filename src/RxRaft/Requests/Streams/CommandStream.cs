@@ -27,12 +27,14 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private ClientSession? earlierSession;  // the last one that the stream has left after a claim or some results
     private Exception? invalidCommand;      // why the command after the window cannot be proposed
     private Exception? lostResult;          // no later result is delivered, because it would be taken for the lost one
+    private StreamProgress start;           // what earlier attempts have applied
+    private bool expectsOverlap;            // whether the source's next command is the last of those
     private long appliedCount;
-    private bool isDisposed;
+    private bool hasFailed, isDisposed;
 
     /// <param name="streams">What the streams of a node or remote client share.</param>
     /// <param name="name">None for a stream that no later attempt can continue.</param>
-    /// <param name="getCommands">Returns the user's commands after those that earlier attempts have applied.</param>
+    /// <param name="getCommands">Gets the number of the user's commands to skip, and returns the others.</param>
     /// <param name="cancellationToken">Ends the stream.</param>
     public CommandStream(
         CommandStreams<TCommand, TResult> streams, Option<StreamName> name, Func<long, IAsyncEnumerable<TCommand>> getCommands,
@@ -43,7 +45,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         answers = new(changed, requests);
         source = new(getCommands, changed, cancellationToken);
         window = new(streams.Channel, streams.Measure);
-        onCancelled = cancellationToken.UnsafeRegister(_ => changed.Raise(), state: null);
+        onCancelled = cancellationToken.UnsafeRegister(_ => OnCancelled(), state: null);
         onClosed = requests.Closed.UnsafeRegister(_ => requests.RunContinuation(changed), state: null);
     }
 
@@ -104,11 +106,24 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         isDisposed = true;
         onCancelled.Unregister();
         onClosed.Unregister();
+        if (!hasFailed) AbandonOpenCommands();
         window.Dispose();
 
         // A session for every short stream would cost a round trip, and push the sessions of other clients out of the cluster's table.
         if (name.IsNone && window.IsEmpty && session is not null) streams.IdleSessions.Push(session);
         return source.DisposeAsync();
+    }
+
+    /// <remarks>The stream may be busy on another thread, but a read can follow an unsubscription at once.</remarks>
+    private void OnCancelled()
+    {
+        AbandonOpenCommands();
+        changed.Raise();
+    }
+
+    private void AbandonOpenCommands()
+    {
+        if (session is { } used && !window.IsEmpty) streams.Abandon(used);
     }
 
     private bool Deliver(TResult result)
@@ -132,9 +147,9 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private bool TryReadCommand()
     {
         if (!window.HasRoom || !HasMoreCommands) return false;
-        if (!source.TryRead(out var command)) return source.HasEnded;
-
-        Add(command);
+        if (source.TryRead(out var command)) Add(command);
+        else if (!source.HasEnded) return false;
+        else if (expectsOverlap && source.Failure is null) invalidCommand = CreateMismatch("this sequence is shorter");
         return true;
     }
 
@@ -146,13 +161,27 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
             if (command is null) throw new ArgumentNullException(nameof(command), "A command of the stream is null");
             var prepared = streams.Channel.Prepare(command, idempotencyKey: null);
             var leases = streams.Channel.UsesFences ? LeaseScope.FindLeases(cancellationToken) : null;
-            window.Add(new(answers) { Prepared = prepared with { Leases = leases } });
+            if (expectsOverlap) CheckOverlap(prepared);
+            else window.Add(new(answers) { Prepared = prepared with { Leases = leases } });
         }
         catch (Exception failure)
         {
             invalidCommand = failure;
         }
     }
+
+    private void CheckOverlap(PreparedCommand command)
+    {
+        if (StreamProgress.GetFingerprint(command.Bytes.Span) != start.LastCommand)
+            throw CreateMismatch("this sequence has another command in the place of the last one");
+
+        expectsOverlap = false;
+    }
+
+    private RaftRequestException CreateMismatch(string difference) => new(new RequestOutcome.Rejected(RejectionCause.StreamMismatch,
+        TextFormat.Invariant($"the stream '{((StreamName)name).Text}' has applied {start.AppliedCount} commands, but {difference}. ")
+        + "Give each sequence its own name, skip exactly as many commands as your function is told, and put no new id or time into a "
+        + "command. If it is the same sequence, continue under a new name, after the applied commands"));
 
     private Task<ClientSession> GetSession() => requests.ForCaller(FindOrOpenSession());
 
@@ -176,19 +205,27 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private async Task<bool> TryClaim(string text, ClientSession next)
     {
         var claim = new Payload.ClaimStream(text, next.Id) { Previous = earlierSession?.Id ?? SessionId.None };
-        long count;
+        StreamProgress progress;
         try
         {
-            count = await streams.ClaimForAttempt(claim, next, cancellationToken).ContinueInline();
+            progress = await streams.ClaimForAttempt(claim, next, cancellationToken).ContinueInline();
         }
         catch (RaftRequestException failure) when (failure.Cause == RejectionCause.SessionExpired)
         {
             return false;
         }
 
-        if (earlierSession is null) source.Start = count;
-        else if (count != source.Start + appliedCount) throw CreateExpired(earlierSession);
+        if (earlierSession is null) BeginAfter(progress);
+        else if (progress.AppliedCount != start.AppliedCount + appliedCount) throw CreateExpired(earlierSession);
         return true;
+    }
+
+    /// <remarks>The source is read only once, because it may be a connection. So it begins one command early, for the comparison.</remarks>
+    private void BeginAfter(StreamProgress progress)
+    {
+        start = progress;
+        expectsOverlap = progress.LastCommand != 0;
+        source.Start = progress.AppliedCount - (expectsOverlap ? 1 : 0);
     }
 
     private static Exception CreateExpired(ClientSession session)
@@ -234,8 +271,10 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private CommandStreamException CreateException(Exception cause)
     {
         // After a command that has failed, the session applies no other.
-        var hasFailed = cause is CommandFailedException or RaftRequestException { Cause: RejectionCause.LeaseEnded };
-        var uncertainCount = hasFailed ? 0 : window.CountUncertain();
+        var isLast = cause is CommandFailedException or RaftRequestException { Cause: RejectionCause.LeaseEnded };
+        var uncertainCount = isLast ? 0 : window.CountUncertain();
+        hasFailed = true;
+        if (uncertainCount > 0) AbandonOpenCommands();
         if (uncertainCount > 0 && cause is RaftRequestException { Rejection: { } rejected })
             cause = RaftRequestException.ForRejectedRetry(rejected);
         return new(appliedCount, uncertainCount, lostResult ?? cause);

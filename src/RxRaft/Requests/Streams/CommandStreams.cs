@@ -7,7 +7,7 @@ namespace RxRaft;
 
 /// <summary>Creates the streams of commands of one node or remote client. Thread-safe.</summary>
 internal sealed class CommandStreams<TCommand, TResult>(
-    ICommandChannel<TCommand, TResult> channel, Action<StreamCommand<TResult>>? measure = null)
+    ICommandChannel<TCommand, TResult> channel, AbandonedCommands abandoned, Action<StreamCommand<TResult>>? measure)
 {
     /// <summary>Makes the attempts.</summary>
     public ICommandChannel<TCommand, TResult> Channel => channel;
@@ -35,12 +35,19 @@ internal sealed class CommandStreams<TCommand, TResult>(
     /// <summary>Removes a named stream with its count, and ends its current attempt.</summary>
     public Task Forget(string name, CancellationToken cancellationToken) => Forget(CheckName(name), cancellationToken);
 
+    /// <summary>Leaves a session whose last commands may still be applied.</summary>
+    public void Abandon(ClientSession session)
+    {
+        session.Abandon();
+        abandoned.Add(session);
+    }
+
     /// <summary>Opens an ordered session. It waits through an outage.</summary>
     public Task<ClientSession> OpenSessionForAttempt(CancellationToken cancellationToken) =>
         RepeatWithoutLimit(end => channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken);
 
-    /// <summary>Claims a stream, and returns the number of its applied commands. It waits through an outage.</summary>
-    public Task<long> ClaimForAttempt(Payload.ClaimStream claim, ClientSession session, CancellationToken cancellationToken) =>
+    /// <summary>Claims a stream, and returns how far it has come. It waits through an outage.</summary>
+    public Task<StreamProgress> ClaimForAttempt(Payload.ClaimStream claim, ClientSession session, CancellationToken cancellationToken) =>
         RepeatWithoutLimit(end => channel.ClaimStream(claim, session.ClusterIdentity, end, cancellationToken), cancellationToken);
 
     /// <summary>Returns whether a stream waits and tries again. A cluster without space is an outage too, and has an alarm.</summary>
