@@ -66,9 +66,10 @@ internal sealed class Payroll(Swarm swarm)
     /// <param name="forCommands">Work passes no token to its commands. The holder of a lock must.</param>
     private async Task PayAsync(IServiceProvider services, string work, long token, CancellationToken stop, CancellationToken forCommands)
     {
+        var time = services.GetRequiredService<TimeProvider>();
         while (!stop.IsCancellationRequested)
         {
-            await Task.Delay(ComputeTime, services.GetRequiredService<TimeProvider>(), CancellationToken.None);
+            await Task.Delay(ComputeTime, time, CancellationToken.None);
             try
             {
                 await GetClient(services).ProposeAsync(new PayrollCommand.Pay(work, token), forCommands);
