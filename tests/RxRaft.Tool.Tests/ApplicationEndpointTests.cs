@@ -207,6 +207,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         Assert.Equal("422 Rejected ConditionFailed", await Ask(Reject(RejectionCause.ConditionFailed)));
         Assert.Equal("503 Unavailable ", await Ask(new RaftRequestException(RequestFailure.Unavailable, "secret")));
         Assert.Equal("503 Unknown ", await Ask(new RaftRequestException(RequestFailure.Unknown, "secret")));
+        Assert.Equal("409 Unknown ", await Ask(RaftRequestException.ForExpiredKey("secret")));
         Assert.Equal("409 Applied ", await Ask(new ResultLostException("secret")));
 
         static RaftRequestException Reject(RejectionCause cause) => new(cause, "secret");
