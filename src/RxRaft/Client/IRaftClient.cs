@@ -85,7 +85,7 @@ public interface IRaftClient<TState>
     /// </returns>
     /// <exception cref="ArgumentNullException">The command is null.</exception>
     /// <remarks>
-    /// §6.3. <c>Timeout</c> and <c>Retry</c> are safe. A new subscription joins the running request, or makes a new one if the last request
+    /// §6.3. <c>Timeout</c> and <c>Retry</c> are safe. A new subscription joins the running request, or makes one if the last request
     /// certainly had no effect. Unsubscribing does not withdraw the command. If it may have been applied, the request goes on until a whole
     /// <c>RequestTimeout</c> has passed without a subscriber, or the cluster has dropped the session. Without an answer by then, each later
     /// subscription fails with <see cref="RequestFailure.Unknown"/>. So limit the retries. Repeated errors come 250 ms apart.

@@ -229,7 +229,7 @@ public class KeyRetentionTests
         (replica, var outcome) =
             replica.Apply(command with { Key = key, TimeSincePrevious = pause, WallClock = KeyRules.ToMilliseconds(wallClock) });
         pause = TimeSpan.Zero;
-        return (RequestOutcome<string?>)outcome.Case;
+        return (RequestOutcome<string?>)outcome.Case!;
     }
 
     private ReadOnlyMemory<byte> Write()

@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft.Coordination;
 using RxRaft.DistributedLock;
-using RxRaft.Protocol;
 using RxRaft.Testing;
 
 namespace RxRaft.Hosting;

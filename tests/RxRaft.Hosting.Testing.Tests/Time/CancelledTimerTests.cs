@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
-using RxRaft.Protocol;
 using RxRaft.Testing;
 
 namespace RxRaft.Hosting;
@@ -65,7 +64,7 @@ public sealed class CancelledTimerTests : IDisposable
     public void Other_timers_of_the_batch_fire_once_without_an_alarm(string cancelled)
     {
         Race(new Open(Lots: 5, UsesWallClock: false), new Withdraw(cancelled));
-        Assert.False(cluster.TryRunUntil(_ => cluster[leader].Status.Alarms.Any(), 20 * Second));
+        Assert.False(cluster.TryRunUntil(_ => cluster[leader].Status.Alarms.Count > 0, 20 * Second));
 
         Assert.Equal(Open.GetNames(5).Where(lot => lot != cancelled), State.Closed.Select(close => close.Lot));
         Assert.Equal(State.Closed, feed.OfType<Close>());
