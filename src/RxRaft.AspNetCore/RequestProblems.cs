@@ -9,8 +9,8 @@ namespace RxRaft.AspNetCore;
 /// <summary>The middleware that tells the callers of an application what has become of their commands and reads.</summary>
 internal sealed partial class RequestProblems(RequestDelegate next, ILogger logger)
 {
-    private const string EarlierCommands = "The request has failed, but may have made a part of its changes. "
-        + "Unless it has an idempotency key, a repeated request may make them twice";
+    private const string RepeatOnlyWithKey = "Repeat the request only if it has an idempotency key, and with the same one";
+    private const string EarlierCommands = "The request has failed, but may have made a part of its changes. " + RepeatOnlyWithKey;
 
     /// <summary>Writes the problem details for a failed call.</summary>
     /// <param name="mayHaveEffect">Whether any command of the request may be applied.</param>
@@ -50,13 +50,14 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
         RaftRequestException { Cause: RejectionCause.IdempotencyKeyExpired } => (Status409Conflict, "Unknown",
             "The request is too old for its idempotency key, and may have been applied before. Do not repeat it: read the current state"),
         RaftRequestException { Cause: RejectionCause.IdempotencyKeyReused } => (Status422UnprocessableEntity, "Rejected",
-            "The idempotency key belongs to an earlier request. This one has changed no replicated data: use a new key"),
+            "The idempotency key belongs to an earlier request with other content. Repeat that one exactly, "
+            + "or use a new key for a new operation"),
         RaftRequestException { Cause: RejectionCause.InvalidValue or RejectionCause.UnknownMember or RejectionCause.ConditionFailed } =>
             (Status422UnprocessableEntity, "Rejected", "The request is not possible as it is, and has changed no replicated data"),
         RaftRequestException { IsRetrySafe: true, Failure: var outcome } =>
             (Status503ServiceUnavailable, $"{outcome}", "The service cannot serve this request now, and it has changed no replicated data"),
         _ => (Status503ServiceUnavailable, "Unknown",
-            "The outcome is unknown. A change may have been made, or still be made later, so a repeated request may make it twice"),
+            "The outcome is unknown. A change may have been made, or still be made later. " + RepeatOnlyWithKey),
     };
 
     /// <remarks>The message of a failed query may quote its argument, or the state.</remarks>

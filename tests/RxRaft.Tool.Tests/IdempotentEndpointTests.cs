@@ -157,6 +157,7 @@ public sealed class IdempotentEndpointTests : IAsyncLifetime
 
     [Theory]
     [InlineData("/keyed/twice", "GetIdempotencyKey(step)", 1)]
+    [InlineData("/keyed/same-step", "a different step", 1)]
     [InlineData("/keyed/stream", "ProposeResumable", 0)]
     public async Task Commands_that_the_key_cannot_tell_apart_are_refused(string path, string remedy, int total)
     {
@@ -214,6 +215,11 @@ public sealed class IdempotentEndpointTests : IAsyncLifetime
         {
             await till.ProposeAsync(new Pay(1));
             return await Catch(() => till.ProposeAsync(new Pay(1)));
+        });
+        keyed.MapPost("/same-step", async (HttpContext context, Till till) =>
+        {
+            await till.ProposeAsync(new Pay(1), context.GetIdempotencyKey("item"));
+            return await Catch(() => till.ProposeAsync(new Pay(5), context.GetIdempotencyKey("item")));
         });
         keyed.MapPost("/stream", (Till till) => Catch(async () => await till.ProposeInOrder(Observable.Return(new Pay(1)))));
         keyed.MapPost("/retry", async (Till till) =>

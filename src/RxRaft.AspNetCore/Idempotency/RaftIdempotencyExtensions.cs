@@ -39,7 +39,7 @@ public static class RaftIdempotencyExtensions
 
     /// <summary>Returns a key for one of several commands of the same type that a request proposes.</summary>
     /// <param name="http">A request to an endpoint with <see cref="RequireIdempotencyKey"/>.</param>
-    /// <param name="step">Names the command in each repetition of the request, as the id of its item does.</param>
+    /// <param name="step">Unique in the request, and the same in each repetition, such as the position of an item in the body.</param>
     /// <exception cref="InvalidOperationException">The request has no key.</exception>
     public static RequestKey GetIdempotencyKey(this HttpContext http, string step)
     {
@@ -47,6 +47,6 @@ public static class RaftIdempotencyExtensions
         ArgumentException.ThrowIfNullOrEmpty(step);
         return http.Features.Get<CallerScope>() is { Key: not null } scope
             ? scope.GetKey($"step/{step}")
-            : throw new InvalidOperationException("The request has no Idempotency-Key: call RequireIdempotencyKey() for its endpoint");
+            : throw new InvalidOperationException("Call RequireIdempotencyKey() for this endpoint. A GET has no idempotency key");
     }
 }

@@ -16,8 +16,8 @@ internal sealed class CallerScope : IDisposable
 
     private readonly Lock gate = new();
 
-    /// <summary>For each type of command, the call that has the key of the request. It is null while it starts.</summary>
-    private Dictionary<Type, (object Command, Task? Call)>? keyedCalls;
+    /// <summary>The call of each key that is derived from that of the request. It is null while it starts.</summary>
+    private Dictionary<string, (object Command, Task? Call)>? keyedCalls;
 
     /// <summary>Only the latest call is kept, because a request such as a WebSocket can make any number of them.</summary>
     private Task? latestCall;
@@ -48,16 +48,19 @@ internal sealed class CallerScope : IDisposable
     public RequestKey GetKey(string step) => Key!.Value with { Text = $"{Key.Value.Text}/{step}" };
 
     /// <summary>Starts a call. A command of the application that has no key gets that of the request.</summary>
-    /// <exception cref="InvalidOperationException">Another command of this type already has that key.</exception>
+    /// <exception cref="InvalidOperationException">Another command of the request already has the same key.</exception>
     public Task<T> Start<T>(object command, CommandKey? ownKey, Func<CommandKey?, Task<T>> propose)
     {
-        var takesKey = ownKey is null && Key is not null && !JsonContractCheck.IsOwn(command.GetType());
-        if (takesKey) ReserveKey(command);
+        var ofRequest = Key?.Text;
+        var takesKey = ownKey is null && ofRequest is not null && !JsonContractCheck.IsOwn(command.GetType());
+        var key = takesKey ? CommandKey.Create(GetKey($"command/{GetStoredName(command)}")) : ownKey;
+        var isDerived = ofRequest is not null && key?.Text.StartsWith(ofRequest, StringComparison.Ordinal) == true;
+        if (isDerived) ReserveKey(key!.Text, command);
 
-        var call = propose(takesKey ? CommandKey.Create(GetKey($"command/{GetStoredName(command)}")) : ownKey);
+        var call = propose(key);
         lock (gate)
         {
-            if (takesKey) keyedCalls![command.GetType()] = (command, call);
+            if (isDerived) keyedCalls![key!.Text] = (command, call);
             hasEarlierEffect = MayHaveEffect;
             latestCall = call;
         }
@@ -84,22 +87,22 @@ internal sealed class CallerScope : IDisposable
         call.Exception?.InnerException is RaftException { IsRetrySafe: true } or CommandFailedException or ArgumentException;
 
     /// <remarks>
-    /// The commands of one type are not numbered: a repeated request may find another state, and give a number to another command.
-    /// That one would then get the result of the first, and never be applied.
+    /// All keys of a request have its fingerprint, so the cluster would answer a second command with the result of the first. Commands
+    /// are not numbered instead: a repeated request may find another state, and give a number to another command.
     /// </remarks>
-    private void ReserveKey(object command)
+    private void ReserveKey(string key, object command)
     {
         lock (gate)
         {
             keyedCalls ??= [];
-            var isFirstOrRetry = !keyedCalls.TryGetValue(command.GetType(), out var earlier)
+            var isFirstOrRetry = !keyedCalls.TryGetValue(key, out var earlier)
                 || (earlier.Call is { IsCompleted: true, IsCompletedSuccessfully: false } && earlier.Command.Equals(command));
             if (!isFirstOrRetry)
                 throw LoggableMessages.Mark(new InvalidOperationException(
-                    $"The request proposes a second {command.GetType().Name}, which its Idempotency-Key cannot tell from the first. "
-                    + "Do all in one command, or pass HttpContext.GetIdempotencyKey(step) with the id of each item"));
+                    $"The request proposes a {command.GetType().Name} with the key of an earlier command, which stays applied. Do all in "
+                    + "one command, or pass HttpContext.GetIdempotencyKey(step) with a different step for each, such as its position"));
 
-            keyedCalls[command.GetType()] = (command, Call: null);
+            keyedCalls[key] = (command, Call: null);
         }
     }
 }
