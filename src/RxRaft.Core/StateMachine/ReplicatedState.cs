@@ -220,9 +220,6 @@ internal static class ReplicatedState
     }
 
     /// <summary>Applies the timer that is due at this entry. Commands since the leader's search may have cancelled or changed it.</summary>
-    /// <remarks>
-    /// To skip each entry whose command is not the expected one would starve a timer whose command changes with every other command.
-    /// </remarks>
     private static Option<RequestOutcome<TResult>> FireTimer<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command entry)
     {

@@ -217,7 +217,7 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     ReadOnlyMemory<byte>? IStateMachine<TState, ICommand<TState>, RaftResult>.FindDueTimer(
         TState state, TimerKind clock, ApplyContext context, ReadOnlyMemory<byte> expected) =>
-        DueTimerCommand.Find(this, state, clock, context, expected);
+        new DueTimerCommand<TState>(this, clock, context).Find(state, expected);
 
     CommandLevels IStateMachine<TState>.GetLevels(ICommand<TState> command, ReadOnlySpan<byte> bytes) => GetLevels(command, bytes);
 

@@ -23,12 +23,14 @@ public readonly record struct RaftTimer<TState>
 
     internal bool IsEmpty => AtElapsedTime is null && AtWallClock is null;
 
-    /// <summary>Returns the command that waits for a clock, if its time has come; otherwise null.</summary>
-    internal ICommand<TState>? FindDue(TimerKind clock, ApplyContext context)
+    /// <summary>Returns the command that waits for a clock, with its deadline in ticks, if that has come; otherwise null.</summary>
+    internal (long Due, ICommand<TState> Command)? FindDue(TimerKind clock, ApplyContext context)
     {
-        if (clock == TimerKind.WallClock) return AtWallClock?.Time <= context.WallClock ? AtWallClock.Value.Command : null;
+        if (clock == TimerKind.WallClock)
+            return AtWallClock?.Time <= context.WallClock ? (AtWallClock.Value.Time.UtcTicks, AtWallClock.Value.Command) : null;
 
-        return AtElapsedTime?.ElapsedTime <= context.ElapsedTime ? AtElapsedTime.Value.Command : null;
+        var (time, command) = AtElapsedTime ?? default;
+        return AtElapsedTime?.ElapsedTime <= context.ElapsedTime ? (time.Ticks, command) : null;
     }
 
     /// <summary>Combines the next timers of two queues: the earlier one, or this one if they are due together.</summary>
