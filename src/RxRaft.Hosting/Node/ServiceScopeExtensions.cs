@@ -22,7 +22,7 @@ internal static class ServiceScopeExtensions
     {
         var scope = scopes.CreateExecutionScope(context);
         await using (scope.ConfigureAwait(false))
-            await run(scope.ServiceProvider.GetRequiredService<T>()).ConfigureAwait(false);
+            await run(LeaseScope.CreateOutside(scope.ServiceProvider.GetRequiredService<T>)).ConfigureAwait(false);
     }
 
     /// <inheritdoc cref="RunAsync" path="/param"/>

@@ -94,6 +94,37 @@ public sealed class FencedWorkTests
         Assert.Equal(0, till.Payments);
     }
 
+    [Theory]
+    [InlineData(Kind.Job)]
+    [InlineData(Kind.RestartedSingleton)]
+    public void Shared_consumer_that_the_work_has_resolved_first_does_not_depend_on_its_lease(Kind kind)
+    {
+        using var till = new Till();
+        var payment = new TaskCompletionSource();
+        Task? consumer = null;
+        var client = till.AddClient(raft =>
+        {
+            Add(raft, kind);
+            raft.Services.AddSingleton(services =>
+            {
+                consumer = ConsumeAsync(services);
+                return new Actor(script, services);
+            });
+        });
+
+        till.CutOff(client);
+        till.Cluster.Invoke(client, _ => payment.SetResult());
+
+        till.Cluster.Await(consumer!);
+        Assert.Equal(1, till.Payments);
+
+        async Task ConsumeAsync(IServiceProvider services)
+        {
+            await payment.Task;
+            await Till.PayAsync(services);
+        }
+    }
+
     [Fact]
     public void Leader_service_proposes_while_its_host_stops()
     {

@@ -39,7 +39,8 @@ internal sealed class RestartableGroup(IServiceProvider provider, string name) :
             Id, service.Options, context, () => scopes.RunAsync<IServiceProvider>(scope =>
             {
                 var lease = context.Lease with { Lost = lost.Token };
-                var run = new HostedServiceExecution(service.Resolve(scope), context, lease, stopTimeout, Process.Time)
+                var instance = LeaseScope.CreateOutside(() => service.Resolve(scope));
+                var run = new HostedServiceExecution(instance, context, lease, stopTimeout, Process.Time)
                 {
                     OnStarted = onStarted,
                 };

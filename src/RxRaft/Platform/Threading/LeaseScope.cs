@@ -30,6 +30,13 @@ internal sealed class LeaseScope : IDisposable
     public static HeldLease[]? FindLeases(CancellationToken cancellationToken) =>
         LeaseTokenSource.AddLeases(CurrentLease?.Alone, cancellationToken);
 
+    /// <summary>Creates a service without the lease of the calling code.</summary>
+    /// <remarks>Its dependencies may be shared, and start a consumer or a stream for other callers when they are first resolved.</remarks>
+    public static T CreateOutside<T>(Func<T> create)
+    {
+        using (new LeaseScope(lease: null)) return create();
+    }
+
     /// <summary>Returns an observer that runs within the current scope. The threads that deliver values do not carry it.</summary>
     public static IObserver<T> Bind<T>(IObserver<T> observer) => Current is { } scope ? new BoundObserver<T>(scope, observer) : observer;
 
