@@ -25,7 +25,7 @@ public sealed class StartChecksTests
         var failure = await Xunit.Record.ExceptionAsync(() => node.ProposeAsync(1));
 
         Assert.Equal(isChecked, failure is RaftRequestException);
-        Assert.Equal(isChecked, node.Status.Alarms.Any(alarm => alarm.Message.Contains("new ids", StringComparison.Ordinal)));
+        Assert.Equal(isChecked, node.Status.Alarms.Any(alarm => alarm.Message.Contains("NewId()", StringComparison.Ordinal)));
     }
 
     [Theory]
