@@ -1,9 +1,15 @@
 namespace RxRaft;
 
 /// <summary>An idempotency key, with what its caller knows about the operation. Every attempt must have the same values.</summary>
-/// <param name="Text">Identifies the operation. Not empty. All clients share the keys, so add the user's name to one from outside.</param>
-public readonly record struct RequestKey(string Text)
+public readonly record struct RequestKey
 {
+    /// <summary>Creates a key without a time, whose attempts are compared by their commands.</summary>
+    /// <param name="text">See <see cref="Text"/>.</param>
+    public RequestKey(string text) => Text = text;
+
+    /// <summary>Identifies the operation. Not empty. All clients share the keys, so add the user's name to one from outside.</summary>
+    public string Text { get; init; }
+
     /// <summary>When the operation began, such as the time in its message; null if that is unknown.</summary>
     /// <remarks>
     /// With it, the command is never applied twice, however late it is repeated. If the cluster does not know the key, and has forgotten
