@@ -19,11 +19,13 @@ internal interface IStateChannel<TState> : IStreamContext
     /// <summary>Measures commands; null at a remote client, and without a host.</summary>
     INodeTelemetry? Telemetry { get; }
 
-    Task<T> ReadAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken);
+    /// <param name="deadline">Null if the request begins now.</param>
+    Task<T> ReadAsync<T>(PreparedView<TState, T> view, Deadline? deadline, CancellationToken cancellationToken);
 
     Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken);
 
-    Task<TState> ReadStateAsync(CancellationToken cancellationToken);
+    /// <param name="deadline">Null if the request begins now.</param>
+    Task<TState> ReadStateAsync(Deadline? deadline, CancellationToken cancellationToken);
 
     Task<(LogIndex Index, TState State)> ReadStaleStateAsync(CancellationToken cancellationToken);
 

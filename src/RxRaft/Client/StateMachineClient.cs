@@ -94,7 +94,7 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
     }
 
     public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) => Channel.Abandoned.IsEmpty
-        ? Channel.ReadStateAsync(cancellationToken)
+        ? Channel.ReadStateAsync(deadline: null, cancellationToken)
         : SettleAndReadAsync(Channel.ReadStateAsync, cancellationToken);
 
     public Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
@@ -132,17 +132,18 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
         await foreach (var result in results.WithCancellation(cancellationToken).ConfigureAwait(false)) yield return select(result);
     }
 
-    private Task<T> ReadAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken) =>
-        Channel.Abandoned.IsEmpty ? Channel.ReadAsync(view, cancellationToken) : SettleAndReadAsync(view, cancellationToken);
+    private Task<T> ReadAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken) => Channel.Abandoned.IsEmpty
+        ? Channel.ReadAsync(view, deadline: null, cancellationToken)
+        : SettleAndReadAsync(view, cancellationToken);
 
     // A separate method, so that other reads allocate no closure.
     private Task<T> SettleAndReadAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken) =>
-        SettleAndReadAsync(token => Channel.ReadAsync(view, token), cancellationToken);
+        SettleAndReadAsync((deadline, token) => Channel.ReadAsync(view, deadline, token), cancellationToken);
 
-    private async Task<T> SettleAndReadAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellationToken)
+    private async Task<T> SettleAndReadAsync<T>(Func<Deadline?, CancellationToken, Task<T>> read, CancellationToken cancellationToken)
     {
-        await Channel.Abandoned.SettleAsync(cancellationToken).ContinueInline();
-        return await read(cancellationToken).ContinueInline();
+        var deadline = await Channel.Abandoned.SettleAsync(cancellationToken).ContinueInline();
+        return await read(deadline, cancellationToken).ContinueInline();
     }
 
     private PreparedView<TState, T> Prepare<T>(IRaftView<TState, T> view) => new(view, Channel.Serializers);

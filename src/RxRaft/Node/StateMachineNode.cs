@@ -112,12 +112,13 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
 
     /// <summary>Reads the state linearizably, and waits while there is no leader (§6.4).</summary>
     /// <param name="read">Runs on the thread that applies commands, so it must be quick. The caller gets its exceptions.</param>
-    public Task<T> ReadAsync<T>(Func<TState, T> read, CancellationToken cancellationToken = default)
+    /// <param name="deadline">That of a request that has begun earlier.</param>
+    public Task<T> ReadAsync<T>(Func<TState, T> read, CancellationToken cancellationToken = default, Deadline? deadline = null)
     {
         return Telemetry?.MeasureReads(count: 1, Start) ?? Start();
 
         Task<T> Start() => Runtime.Clients.Repeat(
-            deadline => Runtime.Clients.Read(() => read(Applier.State), deadline, cancellationToken), cancellationToken);
+            end => Runtime.Clients.Read(() => read(Applier.State), end, cancellationToken), cancellationToken, deadline: deadline);
     }
 
     /// <summary>Proposes a command of RxRaft itself: see <see cref="ClientRequests.Internal"/>.</summary>

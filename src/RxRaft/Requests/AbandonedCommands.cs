@@ -73,13 +73,14 @@ internal sealed class AbandonedCommands(
     }
 
     /// <summary>Waits until each command that was abandoned before this call has been applied, or never will be.</summary>
+    /// <returns>The deadline of this request, which the read after it shares.</returns>
     /// <exception cref="RaftRequestException">That has not happened within the time of a request, or the cluster refuses it.</exception>
-    public Task SettleAsync(CancellationToken cancellationToken) => requests.ForCaller(Settle(cancellationToken));
+    public Task<Deadline> SettleAsync(CancellationToken cancellationToken) => requests.ForCaller(Settle(cancellationToken));
 
     private static void RunAfter(Task task, Action action) =>
         task.ContinueWith(_ => action(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
-    private async Task Settle(CancellationToken cancellationToken)
+    private async Task<Deadline> Settle(CancellationToken cancellationToken)
     {
         var deadline = requests.CreateDeadline();
         Task[] running;
@@ -104,7 +105,7 @@ internal sealed class AbandonedCommands(
                 open.Add(session);
             }
 
-            if (open is []) return;
+            if (open is []) return deadline;
 
             await requests.WaitBeforeRetry(deadline, failures, mayHaveEffect: false, cancellationToken).ContinueInline();
         }

@@ -63,23 +63,24 @@ internal static class RequestChannelExtensions
     /// <param name="attempt">Makes one attempt, which ends at the given deadline.</param>
     /// <param name="cancellationToken">Ends the retries.</param>
     /// <param name="mayHaveEffect">True if a caller could notice an attempt that has got no answer.</param>
+    /// <param name="deadline">That of a request that has begun earlier.</param>
     /// <exception cref="RaftRequestException">The request was rejected, or has timed out.</exception>
     public static async Task<T> Repeat<T>(
         this IRequestChannel channel, Func<Deadline, Task<RequestOutcome<T>>> attempt, CancellationToken cancellationToken,
-        bool mayHaveEffect = false)
+        bool mayHaveEffect = false, Deadline? deadline = null)
     {
-        var deadline = channel.CreateDeadline();
+        var end = deadline ?? channel.CreateDeadline();
         var isUncertain = false;
         try
         {
             for (var failures = 1; ; failures++)
             {
                 channel.ThrowIfClosed(cancellationToken);
-                var outcome = await attempt(deadline).ContinueInline();
+                var outcome = await attempt(end).ContinueInline();
                 if (outcome.IsApplied || outcome is RequestOutcome<T>.Rejected) return outcome.GetResult();
 
                 isUncertain |= mayHaveEffect && !outcome.HadNoEffect;
-                await channel.WaitBeforeRetry(deadline, failures, isUncertain, cancellationToken).ContinueInline();
+                await channel.WaitBeforeRetry(end, failures, isUncertain, cancellationToken).ContinueInline();
             }
         }
         catch (RaftRequestException failure) when (isUncertain && failure.Rejection is { } rejected)

@@ -44,7 +44,7 @@ internal sealed class RequestObservables(
     public async Task WaitAsync(IObservable<Unit> syncs, CancellationToken cancellationToken)
     {
         requests.ThrowIfClosed(cancellationToken);
-        if (!abandoned.IsEmpty) await abandoned.SettleAsync(cancellationToken).ContinueInline();
+        if (!abandoned.IsEmpty) syncs = FromTask(abandoned.SettleAsync).SelectMany(syncs);
         if (RequestTimeouts.FindLimit(timeout) is { } limit) syncs = syncs.Timeout(limit, Observable.Defer(TimeOut), threads.Timer);
 
         // On another thread, so that the caller does not continue within the subscriber that it has waited for.

@@ -148,6 +148,28 @@ public sealed class AbandonedCommandTests : IDisposable
         Assert.Equal((RequestFailure.Unavailable, seen), (failure.Failure, Read()));
     }
 
+    [Theory]
+    [InlineData(Place.Follower, false)]
+    [InlineData(Place.Follower, true)]
+    [InlineData(Place.Remote, false)]
+    [InlineData(Place.Remote, true)]
+    public void Read_that_first_settles_a_command_has_only_one_timeout(Place place, bool waitsForLiveQuery)
+    {
+        Start(place);
+        var total = Use(counter => counter.Observe(ClientCluster.Total));
+        using var display = Use(_ => total.Subscribe());
+        ProposeAndCancel(30);
+        foreach (var node in Cluster.Nodes) Cluster.FreezeStateMachine(node, TimeSpan.FromSeconds(6));
+        var read = Use(counter => waitsForLiveQuery ? total.WaitUntilCurrentAsync() : counter.ReadStateAsync());
+
+        // The session is closed after 6 s, and then the read finds no quorum.
+        test.Advance(5.95);
+        var serving = place == Place.Remote ? test.Leader : (NodeId)caller;
+        foreach (var node in Cluster.Nodes.Where(node => node != serving).ToList()) Cluster.KillProcess(node);
+
+        Assert.Equal(RequestFailure.Unavailable, test.AwaitFailure<RaftRequestException>(read, seconds: 5).Failure);
+    }
+
     private void Start(Place place, double diskSeconds = 0.4)
     {
         test.Advance(5);

@@ -52,14 +52,15 @@ internal sealed class RemoteStateChannel<TState> : IStateChannel<TState>
     public static RemoteStateChannel<TState>? Find(IRaftClient<TState> client) =>
         (client as StateMachineClient<TState>)?.Channel as RemoteStateChannel<TState>;
 
-    public Task<T> ReadAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken) =>
-        Sender.ReadAsync(new() { Read = view.Encode() }, reply => view.Decode(reply.Value), cancellationToken);
+    public Task<T> ReadAsync<T>(PreparedView<TState, T> view, Deadline? deadline, CancellationToken cancellationToken) =>
+        Sender.ReadAsync(new() { Read = view.Encode() }, reply => view.Decode(reply.Value), cancellationToken, deadline);
 
     public Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken) =>
         Sender.ReadAsync(
             new() { ReadStale = view.Encode() }, reply => (new LogIndex(reply.Value.Index), view.Decode(reply.Value)), cancellationToken);
 
-    public Task<TState> ReadStateAsync(CancellationToken cancellationToken) => ReadAsync(WholeState, cancellationToken);
+    public Task<TState> ReadStateAsync(Deadline? deadline, CancellationToken cancellationToken) =>
+        ReadAsync(WholeState, deadline, cancellationToken);
 
     public Task<(LogIndex Index, TState State)> ReadStaleStateAsync(CancellationToken cancellationToken) =>
         ReadStaleAsync(WholeState, cancellationToken);

@@ -104,15 +104,17 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
 
     /// <summary>Repeats a read until it succeeds, is rejected or times out.</summary>
     /// <remarks>The value is decoded where the caller continues, because a large one would delay the loop.</remarks>
-    public async Task<T> ReadAsync<T>(Request request, Func<Reply, T> decode, CancellationToken cancellationToken)
+    /// <param name="deadline">That of a request that has begun earlier.</param>
+    public async Task<T> ReadAsync<T>(
+        Request request, Func<Reply, T> decode, CancellationToken cancellationToken, Deadline? deadline = null)
     {
-        var deadline = CreateDeadline();
+        var end = deadline ?? CreateDeadline();
         for (var failures = 1; ; failures++)
         {
             ThrowIfClosed(cancellationToken);
             var attempt = new AwaitedRequest<Reply>(request: default, CallerTaskOptions)
             {
-                Deadline = deadline,
+                Deadline = end,
                 CancellationToken = cancellationToken,
             };
             Send(request, static reply => reply, attempt);
@@ -123,7 +125,7 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
             request = request.Clone();
 
             // The backoff ends on the loop, where a timeout must not reach the caller.
-            await this.ForCaller(this.WaitBeforeRetry(deadline, failures, mayHaveEffect: false, cancellationToken)).ContinueInline();
+            await this.ForCaller(this.WaitBeforeRetry(end, failures, mayHaveEffect: false, cancellationToken)).ContinueInline();
         }
     }
 
