@@ -32,13 +32,13 @@ internal sealed class NodeChannel<TState> : IStateChannel<TState>
     public bool CanBlock => runtime.Threads.Observers.IsConcurrent;
 
     public async Task<T> ReadAsync<T>(PreparedView<TState, T> view, Deadline? deadline, CancellationToken cancellationToken) =>
-        (await queries.ReadAsync(view, () => node.ReadAsync(_ => node.LatestState, cancellationToken, deadline)).ContinueInline()).Result;
+        (await queries.ReadAsync(view, () => node.ReadAsync(_ => node.LatestState, deadline, cancellationToken)).ContinueInline()).Result;
 
     public Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken) =>
         queries.ReadAsync(view, () => ReadStaleStateAsync(cancellationToken));
 
     public Task<TState> ReadStateAsync(Deadline? deadline, CancellationToken cancellationToken) =>
-        node.ReadAsync(state => state, cancellationToken, deadline);
+        node.ReadAsync(state => state, deadline, cancellationToken);
 
     public Task<(LogIndex Index, TState State)> ReadStaleStateAsync(CancellationToken cancellationToken) =>
         runtime.Clients.Repeat(_ => Task.FromResult(TryReadStale()), cancellationToken);

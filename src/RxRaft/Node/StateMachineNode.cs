@@ -112,8 +112,12 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
 
     /// <summary>Reads the state linearizably, and waits while there is no leader (§6.4).</summary>
     /// <param name="read">Runs on the thread that applies commands, so it must be quick. The caller gets its exceptions.</param>
-    /// <param name="deadline">That of a request that has begun earlier.</param>
-    public Task<T> ReadAsync<T>(Func<TState, T> read, CancellationToken cancellationToken = default, Deadline? deadline = null)
+    public Task<T> ReadAsync<T>(Func<TState, T> read, CancellationToken cancellationToken = default) =>
+        ReadAsync(read, deadline: null, cancellationToken);
+
+    /// <inheritdoc cref="ReadAsync{T}(Func{TState, T}, CancellationToken)"/>
+    /// <param name="deadline">Null if the request begins now.</param>
+    public Task<T> ReadAsync<T>(Func<TState, T> read, Deadline? deadline, CancellationToken cancellationToken)
     {
         return Telemetry?.MeasureReads(count: 1, Start) ?? Start();
 
