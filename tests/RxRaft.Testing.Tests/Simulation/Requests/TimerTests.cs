@@ -12,14 +12,9 @@ public sealed class TimerTests : IDisposable
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly Deadlines stateMachine = new();
-    private readonly SimulatedCluster cluster;
+    private SimulatedCluster cluster;
 
-    public TimerTests()
-    {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(stateMachine) with { CheckDeterminism = false };
-        cluster = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
-        cluster.RunFor(Second);
-    }
+    public TimerTests() => cluster = StartCluster(holdsUpgrades: false);
 
     private NodeId Leader => cluster.Leader!.Value;
 
@@ -320,9 +315,14 @@ public sealed class TimerTests : IDisposable
         Assert.Empty(Alarms);
     }
 
-    [Fact]
-    public void New_leader_fires_no_timer_that_an_entry_cancels_which_it_has_not_applied_yet()
+    /// <remarks>At library level 1 only the leader checks a timer, so the rule must hold without the check of all nodes.</remarks>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void New_leader_fires_no_timer_that_an_entry_cancels_which_it_has_not_applied_yet(bool isAtLevel1)
     {
+        cluster.Dispose();
+        cluster = StartCluster(holdsUpgrades: isAtLevel1);
         Propose(new(Add: 1, After: Second));
         cluster.RunFor(0.3 * Second);
         foreach (var follower in cluster.Nodes.Where(node => node != Leader)) cluster.FreezeStateMachine(follower, 4 * Second);
@@ -347,6 +347,15 @@ public sealed class TimerTests : IDisposable
         cluster.RunFor(5 * Second);
 
         Assert.Equal((0, 0), (State.Fired.Count, State.IdleCommands));
+    }
+
+    private SimulatedCluster StartCluster(bool holdsUpgrades)
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(stateMachine);
+        options = options with { CheckDeterminism = false, Protocol = options.Protocol with { HoldUpgrades = holdsUpgrades } };
+        var started = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
+        started.RunFor(Second);
+        return started;
     }
 
     private void Propose(Command command) => cluster.Await(cluster.GetPlainNode<Book, Command, int>(Leader).ProposeAsync(command), Second);
