@@ -75,15 +75,21 @@ internal sealed class ClientRegistration
         services.AddKeyedSingleton(name, (provider, _) => new LocalVoter(AddVoter, provider));
         services.AddSingleton(provider => new RegisteredClient(Get(provider).Sender));
         services.AddOptions<RaftClientOptions>(name).Configure(configure);
-        services.AddSingleton<IHostedService>(provider =>
-        {
-            GetStateMachines(provider);
-            return new ValidOptions(GetOptions(provider));
-        });
+        services.AddSingleton<IHostedService>(PrepareStart);
         var subject = section is IConfigurationSection { Path: var path } ? $"Raft client in the section '{path}'" : "Raft client";
         services.AddSingleton<IValidateOptions<RaftClientOptions>>(provider =>
             new Validator(name, subject, provider.GetService<IHostEnvironment>()));
         return this;
+    }
+
+    private ValidOptions PrepareStart(IServiceProvider provider)
+    {
+        var hasLevels = GetStateMachines(provider).Any(machine => machine.MaxFeatureLevel > 1);
+        var options = GetOptions(provider);
+
+        // If the first request connected the client, that request would always see level 1, and leave out all newer members.
+        if (hasLevels) Get(provider);
+        return new(options);
     }
 
     private RaftClientOptions GetOptions(IServiceProvider provider) =>

@@ -50,7 +50,8 @@ public static class RaftServiceCollectionExtensions
     /// <returns>A builder that adds the state machines and the work that the application uses. They share the connections.</returns>
     /// <remarks>
     /// A <see cref="TimeProvider"/> and an <see cref="IScheduler"/> are added as by <c>AddRaft</c>. The client connects when it is first
-    /// needed, and logs its connections. The host starts without the cluster, but not with an option that is wrong or unknown.
+    /// needed, and logs its connections. If a state machine supports a feature level above 1, it connects when the host starts, to learn
+    /// the active level. The host starts without the cluster, but not with an option that is wrong or unknown.
     /// <para>
     /// In the environment Development, a client without <c>Cluster</c>, <c>Addresses</c> and <c>Tls</c> gets a local voter (an in-memory
     /// node in its own process), and logs a warning. That voter runs the client's state machines, but no outbox. After

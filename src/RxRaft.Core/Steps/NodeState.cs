@@ -65,6 +65,9 @@ public sealed record NodeState(
     /// <summary>The metadata of the latest configuration that is known to be committed, with the active levels.</summary>
     public ClusterMetadata CommittedMetadata => Log.ConfigurationAt(CommitIndex).Metadata;
 
+    /// <summary>False just after a start without a snapshot. <see cref="CommittedMetadata"/> then lacks even the first levels.</summary>
+    internal bool HasCommittedEntry => CommitIndex > LogIndex.Zero;
+
     /// <summary>The time on the application clock. Command times, the wall clock and the state checks are based on it.</summary>
     /// <remarks>
     /// <see cref="Now"/> is the protocol clock, which measures heartbeats, timeouts and leases. At a real node both are the same.

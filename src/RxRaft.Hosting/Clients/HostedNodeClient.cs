@@ -12,6 +12,10 @@ internal sealed class HostedNodeClient<TState>(RaftHost host) : IRaftClient<TSta
 {
     public IRaftObservable<TState> States => LazyInitializer.EnsureInitialized(ref field, () => DeferValues(node => node.States));
 
+    public int FeatureLevel => StartedNode?.FeatureLevel ?? 1;
+
+    public IObservable<int> FeatureLevelChanges => Defer(node => node.FeatureLevelChanges);
+
     /// <remarks>Before the start, the source may run on the thread that is to start the node.</remarks>
     public bool CanBlock => StartedNode is IStreamContext { CanBlock: true };
 

@@ -24,6 +24,29 @@ public interface IRaftClient<TState>
     /// <remarks>It is always the same object, so its <c>WaitUntilCurrentAsync</c> waits for all its subscribers.</remarks>
     IRaftObservable<TState> States { get; }
 
+    /// <summary>The active feature level of the state machine, as far as this process knows. At least 1.</summary>
+    /// <exception cref="NotSupportedException">A class of the application implements this interface, but not this property.</exception>
+    /// <remarks>
+    /// <para>
+    /// Check it before you send anything that a level adds: <c>new Reserve(client.FeatureLevel &gt;= 2 ? channel : null)</c>. It is never
+    /// above the active level, and falls only when the process learns that the cluster was restored or recovered to a lower one.
+    /// </para>
+    /// <para>
+    /// It can be too low until the process hears from the cluster, as just after a start. <see cref="FeatureLevelChanges"/> waits for that.
+    /// It is 1 while the state machine is not active, and at a remote client that has reached only nodes of RxRaft 0.1.0.
+    /// </para>
+    /// <para>
+    /// A command that depends on it can differ between two calls with one idempotency key. So use a <see cref="RequestKey"/> with a
+    /// fingerprint of the request.
+    /// </para>
+    /// </remarks>
+    int FeatureLevel => throw CreateMissingMember(nameof(FeatureLevel));
+
+    /// <summary>Observes <see cref="FeatureLevel"/>: its value as soon as the process has learned it, and then each change.</summary>
+    /// <exception cref="NotSupportedException">A class of the application implements this interface, but not this property.</exception>
+    /// <remarks>It follows the rules of the streams of an <see cref="IRaftNode"/>, and ends with the node or the client.</remarks>
+    IObservable<int> FeatureLevelChanges => throw CreateMissingMember(nameof(FeatureLevelChanges));
+
     /// <summary>Proposes a command and returns its result. Retries if necessary, and never applies the command twice.</summary>
     /// <param name="command">The command for the state machine.</param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
@@ -296,4 +319,8 @@ public interface IRaftClient<TState>
     /// <inheritdoc cref="ReadFeedAsync(FeedPosition?, bool, CancellationToken)" path="/*[not(self::param)]"/>
     IAsyncEnumerable<FeedItem<TState>> ReadFeedAsync(
         FeedSelection<TState> filter, FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default);
+
+    /// <remarks>With a default of level 1, the callers of a decorator would leave out new members for ever, in silence.</remarks>
+    private NotSupportedException CreateMissingMember(string name) =>
+        new($"{GetType().Name} does not implement IRaftClient.{name}: add that property, and in a decorator return the inner client's");
 }

@@ -19,6 +19,10 @@ internal interface IStateChannel<TState> : IStreamContext
     /// <summary>Measures commands; null at a remote client, and without a host.</summary>
     INodeTelemetry? Telemetry { get; }
 
+    int FeatureLevel { get; }
+
+    IObservable<int> FeatureLevelChanges { get; }
+
     /// <param name="deadline">Null if the request begins now.</param>
     Task<T> ReadAsync<T>(PreparedView<TState, T> view, Deadline? deadline, CancellationToken cancellationToken);
 

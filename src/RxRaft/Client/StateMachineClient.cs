@@ -24,6 +24,10 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
 
     public IRaftObservable<TState> States => LazyInitializer.EnsureInitialized(ref field, Channel.ObserveStates);
 
+    public int FeatureLevel => Channel.FeatureLevel;
+
+    public IObservable<int> FeatureLevelChanges => Channel.FeatureLevelChanges;
+
     public bool CanBlock => Channel.CanBlock;
 
     public Task<TResult> ProposeAsync<TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken = default) =>

@@ -247,7 +247,10 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
         var declared = Contract.Commands.HighestLevel == 1
             ? new(Needed: 1)
             : Contract.GetCommand(commands[command.GetType()].Name).FindLevels(bytes);
-        return declared with { Needed = Math.Max(declared.Needed, GetFeatureLevel(command)) };
+        var ownLevel = GetFeatureLevel(command);
+        return ownLevel <= declared.Needed
+            ? declared
+            : declared with { Needed = ownLevel, Added = Contract.GetCommand(commands[command.GetType()].Name).Command };
     }
 
     /// <inheritdoc cref="IStateMachine{TState}.IsEssential"/>

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -29,6 +30,17 @@ internal sealed class NodeChannel<TState> : IStateChannel<TState>
 
     public INodeTelemetry? Telemetry => node.Telemetry;
 
+    public int FeatureLevel => FindFeatureLevel(node.State) ?? 1;
+
+    public IObservable<int> FeatureLevelChanges
+    {
+        get
+        {
+            var known = runtime.Observers.ObserveSteps(FindFeatureLevel).Where(level => level is not null);
+            return runtime.Observers.Guard(known.Select(level => level!.Value));
+        }
+    }
+
     public bool CanBlock => runtime.Threads.Observers.IsConcurrent;
 
     public async Task<T> ReadAsync<T>(PreparedView<TState, T> view, Deadline? deadline, CancellationToken cancellationToken) =>
@@ -55,6 +67,10 @@ internal sealed class NodeChannel<TState> : IStateChannel<TState>
         LocalSubscription<TState>.Enumerate(node.Feed, after, allowReset, queries.Prepare(filter), cancellationToken);
 
     public void ReportFailure(string stream, Exception failure) => runtime.Observers.ReportFailure(stream, failure);
+
+    /// <remarks>A level that is not committed may still be replaced by a lower one.</remarks>
+    private int? FindFeatureLevel(NodeState state) =>
+        state.HasCommittedEntry ? Math.Max(1, state.CommittedMetadata.GetFeatureLevel(node.MachineName)) : null;
 
     private RequestOutcome<(LogIndex Index, TState State)> TryReadStale() => node.TrustedState is { } latest
         ? new RequestOutcome<(LogIndex, TState)>.Applied(latest)

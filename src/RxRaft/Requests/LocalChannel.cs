@@ -68,6 +68,12 @@ internal sealed class LocalChannel<TState>(
         {
             if (read is not RequestOutcome<bool>.Applied) command.EndUnsent(read);
             else if (command.Prepared.FindLevelProblem(node.State, machineName) is not { } reason) Submit(command);
-            else command.OnOutcome(new RequestOutcome<RaftResult>.Rejected(RejectionCause.UnsupportedFeatureLevel, reason));
+            else RejectForLevel(command, reason);
         });
+
+    private void RejectForLevel(ClientCommand<RaftResult> command, string reason)
+    {
+        var explained = command.Prepared.AddRemedy(reason, node.State.CommittedMetadata.GetFeatureLevel(machineName));
+        command.OnOutcome(new RequestOutcome<RaftResult>.Rejected(RejectionCause.UnsupportedFeatureLevel, explained));
+    }
 }

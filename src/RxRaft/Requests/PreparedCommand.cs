@@ -7,6 +7,9 @@ namespace RxRaft;
 /// <param name="FeatureLevel">The level that must be active before the command may enter the log.</param>
 internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int FeatureLevel)
 {
+    /// <inheritdoc cref="CommandLevels.Added"/>
+    public ContractPart? Added { get; init; }
+
     /// <inheritdoc cref="CommandLevels.Removed"/>
     public ContractPart? Removed { get; init; }
 
@@ -32,18 +35,19 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         IStateMachine<TState> stateMachine, ICommand<TState> command, RequestQueue queue, ReadOnlyMemory<byte> source = default)
     {
         var bytes = Serialize(stateMachine.CommandSerializer, command, queue, source);
-        var (level, removed) = GetLevels(stateMachine, command, bytes.Span);
-        return new(bytes, level) { Removed = removed, IsEssential = stateMachine.IsEssential(command) };
+        var levels = GetLevels(stateMachine, command, bytes.Span);
+        var isEssential = stateMachine.IsEssential(command);
+        return new(bytes, levels.Needed) { Added = levels.Added, Removed = levels.Removed, IsEssential = isEssential };
     }
 
     /// <summary>Returns the levels of a command, as the program that has created or read it declares them.</summary>
     /// <exception cref="InvalidOperationException">That program does not support the level.</exception>
     public static CommandLevels GetLevels<TState>(IStateMachine<TState> stateMachine, ICommand<TState> command, ReadOnlySpan<byte> bytes)
     {
-        var (needed, removed) = stateMachine.GetLevels(command, bytes);
-        var level = Math.Max(stateMachine.MinFeatureLevel, needed);
+        var declared = stateMachine.GetLevels(command, bytes);
+        var level = Math.Max(stateMachine.MinFeatureLevel, declared.Needed);
         return level <= stateMachine.MaxFeatureLevel
-            ? new(level, removed)
+            ? declared with { Needed = level, Added = level > stateMachine.MinFeatureLevel ? declared.Added : null }
             : throw new InvalidOperationException(
                 $"The command needs feature level {level}, but MaxFeatureLevel is {stateMachine.MaxFeatureLevel}: raise it");
     }
@@ -79,6 +83,19 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
             ? UpgradeText.DescribeInactiveLevel(state, FeatureLevel, machineName)
         : Removed is null ? null
         : new CommandLevels(FeatureLevel, Removed).FindRemoval(state.CommittedMetadata.GetFeatureLevel(machineName));
+
+    /// <summary>Adds to the reason of a rejection what needs the level, and what the caller should write.</summary>
+    /// <param name="reason">Why the level is not active.</param>
+    /// <param name="activeLevel">As far as the caller's process knows. If it is high enough, the rejection has another reason.</param>
+    /// <remarks>The caller's process does this, because the program of a node may be too old to know that part.</remarks>
+    public string AddRemedy(string reason, int activeLevel)
+    {
+        if (Added is null || FeatureLevel <= activeLevel) return reason;
+
+        var condition = TextFormat.Invariant($"only if client.FeatureLevel >= {FeatureLevel}");
+        var remedy = Added.IsMember ? $"set it {condition}, and otherwise leave it at its default" : $"send it {condition}";
+        return TextFormat.Invariant($"{reason}. {Added.Source} needs feature level {FeatureLevel}: {remedy}");
+    }
 
     private static bool IsAtLevel1(NodeState state) => state.CommittedMetadata.LibraryLevel <= LibraryLevels.First;
 

@@ -10,7 +10,7 @@ namespace RxRaft;
 /// </remarks>
 internal interface IRequestHandler
 {
-    /// <summary>Emits after each change of the leader, the term, the members or the readiness. Completes when the node ends.</summary>
+    /// <summary>Emits after each change of the leader, the term, the members, the levels or the readiness. Ends with the node.</summary>
     IObservable<Unit> StatusChanges { get; }
 
     /// <summary>Limits the <see cref="WaitingRequests"/> of this state machine only, so that its overload costs no other a lease.</summary>

@@ -35,7 +35,7 @@ internal sealed class RequestHandler<TState> : IRequestHandler
         StatusChanges = node.Runtime.Observers.States
             .DistinctUntilChanged(state => (
                 state.CurrentTerm, GetLeader(state), IsReady(state), DelayCauses.FindObstacle(state), state.Log.ConfigurationIndex,
-                state.Configuration.Metadata.Identity))
+                state.Configuration.Metadata.Identity, CountCommittedUpgrades(state)))
             .Select(_ => Unit.Default)
             .DeliverLatestOn(options.Network.Workers)
             .Publish()
@@ -55,6 +55,8 @@ internal sealed class RequestHandler<TState> : IRequestHandler
         status.Problem = DelayCauses.FindObstacle(state) ?? "";
         status.ClusterIdentity = state.Configuration.Metadata.Identity.Value;
         status.RestoreTerm = state.Configuration.Metadata.RestoreTerm.Value;
+        status.AwaitsLevels = !state.HasCommittedEntry;
+        foreach (var (name, level) in state.CommittedMetadata.ActiveMachines) status.FeatureLevels[name] = level;
 
         var addresses = getAddresses();
         var listed = state.Identity.Discovery.ListedMembers.MemberSet;
@@ -106,6 +108,9 @@ internal sealed class RequestHandler<TState> : IRequestHandler
         var leader = state.LeaderId.IfNone(default(NodeId));
         return !state.IsServicePaused && (leader == node.Id || node.Runtime.Options.Transport.IsReachable(leader)) ? leader.Value : 0;
     }
+
+    /// <returns>Null while the node does not know the levels.</returns>
+    private static int? CountCommittedUpgrades(NodeState state) => state.HasCommittedEntry ? state.CommittedMetadata.UpgradeCount : null;
 
     private static bool IsReady(NodeState state) =>
         !state.IsShuttingDown && !state.IsServicePaused && !state.HasAlarm(AlarmKind.ApplyStopped);

@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Links;
 
 /// <summary>A member, and where a client may connect to it.</summary>
@@ -22,6 +24,9 @@ internal sealed record ServerStatus(NodeId Node, ulong Term, ulong Leader, bool 
 
     /// <summary>The number of nodes that the node knows: members, former members and listed peers.</summary>
     public uint KnownNodes { get; init; }
+
+    /// <summary>The committed levels of its state machines; null while it knows no committed entry.</summary>
+    public IReadOnlyList<StateMachineLevel>? FeatureLevels { get; init; }
 
     public bool CanServe => IsReady && Leader != 0;
 

@@ -53,6 +53,8 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
 
     public ClusterChoice Cluster { get; init; } = new();
 
+    public KnownLevels Levels { get; private init; } = new();
+
     /// <inheritdoc cref="ClusterChoice.FindReplacement"/>
     public Option<ClusterIdentity> Replacement => Cluster.FindReplacement(Links);
 
@@ -101,6 +103,7 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     private int ProbeRounds { get; init; }
 
     public Next Step(RouteInput input, MonotonicTime now) => IsRepeatedFailure(input) ? this : Apply(input, now)
+        .Then(route => route.LearnLevels())
         .Then(route => route.SelectBest())
         .Then(route => route.FollowMembers())
         .Then(route => route.PlanProbes(now))
@@ -211,6 +214,8 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     private Next PlanProbes(MonotonicTime now) => Best.Exists(best => !best.Status.CanServe)
         ? this with { NextProbes = NextProbes == MonotonicTime.Never ? now + ProbeInterval : NextProbes }
         : (this with { NextProbes = MonotonicTime.Never, ProbeRounds = 0 }).RemoveAll(link => link.Origin == LinkOrigin.Probe);
+
+    private Next LearnLevels() => this with { Levels = Levels.Update(Cluster.Own, OpenLinks) };
 
     private Next SelectBest()
     {

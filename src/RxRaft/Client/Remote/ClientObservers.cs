@@ -4,7 +4,7 @@ using System.Reactive.Linq;
 
 namespace RxRaft;
 
-/// <summary>Publishes the connections and alarms of a remote client, by the rules of a node's streams. Change it on its loop.</summary>
+/// <summary>Publishes the connections, levels and alarms of a remote client, like a node's streams. Change it on its loop.</summary>
 internal sealed class ClientObservers(RaftClientOptions options)
 {
     private readonly StateStream<IReadOnlyList<ConnectionStatus>> connections = new(
@@ -12,15 +12,26 @@ internal sealed class ClientObservers(RaftClientOptions options)
         options.Network.Workers, rules: new());
 
     private readonly StateStream<IReadOnlyList<Alarm>> alarms = new(ValueList<Alarm>.Empty, options.Network.Workers, rules: new());
+    private readonly StateStream<KnownLevels> levels = new(new(), options.Network.Workers, rules: new());
     private readonly OrderedDictionary<AlarmKind, Alarm> activeAlarms = [];
 
     public IObservable<IReadOnlyList<ConnectionStatus>> Connections => Guard(connections, nameof(Connections));
 
     public IObservable<IReadOnlyList<Alarm>> Alarms => Guard(alarms, nameof(Alarms));
 
-    public void OnRouteChanged(ClientRoute route) =>
+    /// <inheritdoc cref="IRaftClient{TState}.FeatureLevelChanges"/>
+    public IObservable<int> ObserveFeatureLevel(string machineName)
+    {
+        var reported = levels.Select(known => known.Find(machineName)).Where(level => level is not null);
+        return Guard(reported.Select(level => level!.Value), nameof(IRaftClient<>.FeatureLevelChanges));
+    }
+
+    public void OnRouteChanged(ClientRoute route)
+    {
+        levels.Publish(route.Levels);
         connections.Publish(route.DescribeLinks()
             .Map(link => new ConnectionStatus { Address = link.Address, Problem = link.Problem.Case as string }).ToValueList());
+    }
 
     /// <param name="message">None if the alarm is not active.</param>
     public void SetAlarm(AlarmKind kind, Option<string> message)
@@ -37,6 +48,7 @@ internal sealed class ClientObservers(RaftClientOptions options)
     {
         connections.Publish(ValueList<ConnectionStatus>.Empty, isLast: true);
         connections.End(error: null);
+        levels.End(error: null);
         alarms.End(error: null);
     }
 

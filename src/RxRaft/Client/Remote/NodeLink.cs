@@ -84,12 +84,14 @@ internal sealed class NodeLink : IDisposable
         var members = status.Members
             .Where(member => options.FindProblem(member.Value) is null)
             .Select(member => new MemberAddress(new(member.Key), member.Value));
+        var levels = status.FeatureLevels.Select(machine => new StateMachineLevel(machine.Key, machine.Value));
         return new(node, status.Term, status.Leader, status.IsReady, members.ToArray().AsSeq())
         {
             Problem = Handshake.SanitizeForLog(status.Problem),
             Cluster = new(status.ClusterIdentity),
             KnownNodes = status.KnownNodes,
             RestoreTerm = new(status.RestoreTerm),
+            FeatureLevels = status.AwaitsLevels ? null : levels.ToValueList(),
         };
     }
 }

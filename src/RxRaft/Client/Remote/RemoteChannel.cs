@@ -27,8 +27,10 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
     {
         var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
         var plain = stateMachine.CommandSerializer.ToPlain(bytes.Memory);
-        return new(bytes.Memory, PreparedCommand.GetLevels(stateMachine, command, bytes.Span).Needed)
+        var levels = PreparedCommand.GetLevels(stateMachine, command, bytes.Span);
+        return new(bytes.Memory, levels.Needed)
         {
+            Added = levels.Added,
             Level1Bytes = plain.Equals(bytes.Memory) ? null : plain.ToArray(),
             Key = idempotencyKey is null ? null : idempotencyKey with { CallStart = Now },
         };

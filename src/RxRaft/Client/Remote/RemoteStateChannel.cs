@@ -44,6 +44,10 @@ internal sealed class RemoteStateChannel<TState> : IStateChannel<TState>
 
     public INodeTelemetry? Telemetry => null;
 
+    public int FeatureLevel => Sender.FeatureLevel;
+
+    public IObservable<int> FeatureLevelChanges => Sender.Pool.Observers.ObserveFeatureLevel(Sender.MachineName);
+
     public bool CanBlock => Sender.Network.Workers.IsConcurrent;
 
     private PreparedView<TState, TState> WholeState => field ??= new(RaftQuery.ForWholeState(stateMachine.StateSerializer), Serializers);

@@ -19,6 +19,11 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
     /// <summary>The state machine that all requests are for; null for the main one.</summary>
     public StateMachine? StateMachine { get; init; }
 
+    public string MachineName => StateMachine?.Name ?? StateMachineLevel.Main;
+
+    /// <inheritdoc cref="IRaftClient{TState}.FeatureLevel"/>
+    public int FeatureLevel => pool.State.Levels.Find(MachineName) ?? 1;
+
     public RaftClientOptions Options => options;
 
     public Route Route => pool.Route;
@@ -221,8 +226,14 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
                 return;
             }
 
-            caller.OnOutcome(outcome);
+            caller.OnOutcome(AddRemedy(outcome));
         }
+
+        private RequestOutcome<T> AddRemedy(RequestOutcome<T> outcome) =>
+            outcome is RequestOutcome<T>.Rejected(RejectionCause.UnsupportedFeatureLevel, var reason) && caller is ClientCommand<T> command
+                ? new RequestOutcome<T>.Rejected(
+                    RejectionCause.UnsupportedFeatureLevel, command.Prepared.AddRemedy(reason, sender.FeatureLevel))
+                : outcome;
 
         private RequestOutcome<T> EndWithoutReply()
         {

@@ -40,6 +40,9 @@ internal interface IStateMachine<TState> : IStateMachine<TState, ICommand<TState
 /// <param name="Removed">The part of the command that is removed at the lowest level; null if no part is ever removed.</param>
 internal readonly record struct CommandLevels(int Needed, ContractPart? Removed = null)
 {
+    /// <summary>The command, or the part of it, that needs <see cref="Needed"/>; null if every command needs that level.</summary>
+    public ContractPart? Added { get; init; }
+
     /// <summary>Says why the command is no longer accepted at a level; null if it is.</summary>
     public string? FindRemoval(int level) => Removed?.Levels.Removed <= level
         ? TextFormat.Invariant($"{Removed.Source} was removed at feature level {Removed.Levels.Removed}: do not send it any more")

@@ -30,16 +30,23 @@ internal sealed class CommandContract
             .Select(part => Encoding.UTF8.GetBytes(part.Name.Split('=')[^1]))];
     }
 
+    /// <summary>The part for the command itself.</summary>
+    public ContractPart Command => command;
+
     /// <summary>The lowest level that removes the command, or a value or type in it; <see cref="int.MaxValue"/> if none does.</summary>
     public int FirstRemoval { get; }
 
     /// <param name="bytes">The serialized command.</param>
     public CommandLevels FindLevels(ReadOnlySpan<byte> bytes)
     {
-        if (!MayContainName(bytes)) return new(command.Levels.Added, FirstRemoval == int.MaxValue ? null : command);
+        if (!MayContainName(bytes))
+            return new(command.Levels.Added, FirstRemoval == int.MaxValue ? null : command)
+            {
+                Added = command.Levels.Added > 1 ? command : null,
+            };
 
         var data = StoredData.InspectJson(bytes, commands, level: 1);
-        return new(data.AddedPart?.Levels.Added ?? 1, data.RemovedPart);
+        return new(data.AddedPart?.Levels.Added ?? 1, data.RemovedPart) { Added = data.AddedPart };
     }
 
     /// <summary>Computes a digest that is the same for equal commands, also in another process or release.</summary>

@@ -14,7 +14,8 @@ public sealed class FeatureLevelTests
         cluster.Await(cluster[cluster.Leader!.Value].Operators.TryTransferLeadership(S1));
         Assert.Equal(11, cluster.Await(cluster.New(S1).ProposeAsync(new NewAccount.Deposit(1))));
 
-        Assert.Equal("2 of 3 nodes cannot apply level 2 yet: upgrade S2 S3", cluster.AwaitRejection(Reset(cluster, S1)));
+        Assert.StartsWith(
+            "2 of 3 nodes cannot apply level 2 yet: upgrade S2 S3. ", cluster.AwaitRejection(Reset(cluster, S1)), StringComparison.Ordinal);
         Assert.IsType<RequestOutcome<long>.Rejected>(cluster.Await(cluster.New(S1).TryProposeAsync(new NewAccount.Reset())));
         Assert.Equal(12, cluster.Await(cluster.Old(S2).ProposeAsync(new OldAccount.Deposit(1))));
     }
@@ -57,9 +58,9 @@ public sealed class FeatureLevelTests
         using var cluster = StartOld();
         cluster.SetHoldUpgrades(S2, true);
         cluster.Deploy(new NewAccount(), S1, S2, S3);
-        Assert.Equal(
-            "feature level 2 is held back by HoldUpgrades at S2, until 'rxraft finish-upgrade'",
-            cluster.AwaitRejection(Reset(cluster, S1)));
+        Assert.StartsWith(
+            "feature level 2 is held back by HoldUpgrades at S2, until 'rxraft finish-upgrade'. ",
+            cluster.AwaitRejection(Reset(cluster, S1)), StringComparison.Ordinal);
 
         cluster.Deploy(new OldAccount(), S1, S2, S3);
 
