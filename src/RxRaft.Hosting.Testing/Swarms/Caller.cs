@@ -67,15 +67,26 @@ internal sealed class Caller(Site site, SwarmProcess process, RequestSource sour
     private static bool IsAssertion(Exception error) =>
         error.GetType() is var type && (type.Namespace == "Xunit.Sdk" || type.Name.Contains("Assert", StringComparison.Ordinal));
 
+    /// <summary>Also looks within a stream's exception, and within those of the application.</summary>
+    private static bool IsRejectedForLevel(Exception? error) => error switch
+    {
+        null => false,
+        RaftRequestException { Cause: RejectionCause.UnsupportedFeatureLevel } => true,
+        AggregateException all => all.InnerExceptions.Any(IsRejectedForLevel),
+        _ => IsRejectedForLevel(error.InnerException),
+    };
+
     private void OnAnswer(Task answer)
     {
         last = answer;
         waitingSince = Now;
-        if (answer.Exception?.InnerException is not { } error || IsFailedByCluster) return;
+        if (answer.Exception?.InnerException is not { } error) return;
 
         if (IsAssertion(error))
             site.Trace.Fail(RuleKind.Safety, "the assertions of requests hold", Problem);
-        else if (process.IsServing && site.Incidents.TrueForAll(incident => incident.EndedAt < Now - CalmTime))
+        else if (IsRejectedForLevel(error) && !site.HasLostData)
+            site.Trace.Fail(RuleKind.Liveness, "requests use only what the active feature level has", Problem);
+        else if (!IsFailedByCluster && process.IsServing && site.Incidents.TrueForAll(incident => incident.EndedAt < Now - CalmTime))
             site.Trace.Fail(RuleKind.Liveness, "requests succeed while nothing fails", Problem);
     }
 }

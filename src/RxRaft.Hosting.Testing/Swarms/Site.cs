@@ -54,6 +54,9 @@ internal sealed class Site : Fleet, IDisposable
     /// <summary>Whether the callers send no new requests, so that the application can become idle.</summary>
     public bool IsQuiescing { get; set; }
 
+    /// <summary>Whether the cluster was restored or recovered. That can lower a feature level after a request has checked it.</summary>
+    public bool HasLostData { get; set; }
+
     /// <summary>When a process has last logged an exception; null if none has.</summary>
     public TimeSpan? LastErrorAt { get; private set; }
 

@@ -198,7 +198,9 @@ public sealed class Swarm
     /// <param name="at">Selects one process or more. By default all clients, or all nodes if there are no clients.</param>
     /// <remarks>
     /// A request may throw during a fault, and for a minute after it. At other times, an exception fails the test at once, unless it is a
-    /// <c>RaftRequestException</c> or a cancellation. A failed assertion of your test framework always fails the test.
+    /// <c>RaftRequestException</c> or a cancellation. A failed assertion of your test framework always fails the test. So does a
+    /// rejection with <see cref="RejectionCause.UnsupportedFeatureLevel"/>, unless the cluster was restored or recovered before. In
+    /// production, such requests would fail for as long as the rollout takes: check <see cref="IRaftClient{TState}.FeatureLevel"/> first.
     /// </remarks>
     public Swarm WithRequests(Func<IServiceProvider, Task> request, Func<SwarmProcess, bool>? at = null)
     {

@@ -130,6 +130,7 @@ internal static class Disasters
         {
             run.Wait(Downtime);
             Found(run.Site, first, getData(), incident.Random, isClone: false);
+            run.Site.HasLostData = true;
             run.Site.Swarm.Definition.DataLosses.OnNext(lostSince);
         });
         if (members.Count > 1) StartOnly(run, first, count: incident.Choose(1, members.Count / 2 + 1, members.Count));
