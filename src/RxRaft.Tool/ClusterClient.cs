@@ -26,6 +26,13 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
     public Task<ClusterStatus> ChangeAsync(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
         SendToAnyAsync(method, path, body, ReadStatusAsync, cancellationToken);
 
+    /// <summary>Requests a change of one node, and returns its status after it.</summary>
+    public async Task<ClusterStatus> ChangeAtAsync(Uri url, HttpMethod method, string path, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(method, $"{url}/{path}");
+        return await SendAsync(request, maxWait, ReadStatusAsync, cancellationToken);
+    }
+
     /// <summary>Requests a change that has an answer of its own.</summary>
     public Task<T> ChangeAsync<T>(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
         SendToAnyAsync(method, path, body, ReadJsonAsync<T>, cancellationToken);

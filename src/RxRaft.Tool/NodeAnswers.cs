@@ -12,6 +12,8 @@ internal sealed class NodeAnswers(IReadOnlyList<NodeAnswer> all)
 {
     private readonly ClusterStatus[] statuses = [.. all.Select(answer => answer.Status).OfType<ClusterStatus>()];
 
+    public IReadOnlyList<NodeAnswer> All => all;
+
     /// <summary>The view of a cluster that serves, with the latest leader. Without a leader, that with the latest log.</summary>
     /// <exception cref="ToolException">No node has answered.</exception>
     public ClusterStatus Best => statuses.MaxBy(Rank) ?? throw CreateFailure();

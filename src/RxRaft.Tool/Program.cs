@@ -23,7 +23,7 @@ internal static class Program
             CanStopCommand.Create(),
             CanStopCommand.CreateForRollout(),
             ChangeCommands.CreateTransfer(),
-            ChangeCommands.CreateSnapshot(),
+            SnapshotCommand.Create(),
             BackupCommands.CreateBackup(),
             BackupCommands.CreateVerify(),
             RecoveryCommands.CreateRestore(),

@@ -72,7 +72,7 @@ public sealed class CommandLineTests(SingleReplica fixture) : IClassFixture<Sing
 
     [Fact]
     public async Task Dead_nodes_and_other_services_are_skipped() =>
-        (await replicas.RunAt(S1, "snapshot", "--url", $"{replicas.GetUrl(S2)},{replicas.GetUrl(S1)}/flags")).Succeeds("S1 has a snapshot");
+        (await replicas.RunAt(S1, "admit", "0", "--url", $"{replicas.GetUrl(S2)},{replicas.GetUrl(S1)}/flags")).Succeeds("applies again");
 
     [Fact]
     public async Task Change_that_may_have_arrived_is_not_sent_to_the_next_node()
@@ -87,7 +87,7 @@ public sealed class CommandLineTests(SingleReplica fixture) : IClassFixture<Sing
         });
         await crashing.StartAsync();
 
-        (await replicas.RunAt(S1, "snapshot", "--url", replicas.GetUrl(S3))).Fails(ExitCode.Unknown, "the outcome is unknown");
+        (await replicas.RunAt(S1, "admit", "0", "--url", replicas.GetUrl(S3))).Fails(ExitCode.Unknown, "the outcome is unknown");
     }
 
     [Fact]

@@ -69,15 +69,6 @@ internal static class ChangeCommands
             });
     }
 
-    public static Command CreateSnapshot() => new Command("snapshot", "Take a snapshot at one node, which shortens its log.")
-        .WithChange(async (_, client, output, cancellationToken) =>
-        {
-            var change = client.ChangeAsync(HttpMethod.Put, "snapshot", body: null, cancellationToken);
-            var status = await ShowWaitAsync(change, "Taking a snapshot", output);
-            output.Print(status, $"S{status.Node.Id} has a snapshot up to entry {status.Node.SnapshotIndex}, "
-                + $"{Output.FormatBytes(status.Node.SnapshotBytes)}.");
-        });
-
     public static Command CreateConfirm() =>
         new Command("confirm", "Let a restored or recovered cluster serve before a majority of its Peers has joined.")
             .WithChange(async (_, client, output, cancellationToken) =>
@@ -145,6 +136,14 @@ internal static class ChangeCommands
                 var status = await ShowWaitAsync(change, "Waiting for missing nodes", output);
                 output.Print(status, [$"Created the empty cluster {status.Cluster}.", .. StatusText.FormatMembers(status)]);
             });
+    }
+
+    /// <summary>Shows how long a change has been running, until it ends.</summary>
+    public static async Task<ClusterStatus> ShowWaitAsync(Task<ClusterStatus> change, string work, Output output)
+    {
+        var elapsed = Stopwatch.StartNew();
+        while (await IsRunningAsync(change)) output.ShowProgress($"{work} for {elapsed.Elapsed.TotalSeconds:0} s");
+        return await change;
     }
 
     /// <summary>Returns the status of the cluster if it exists, and null if an installer may create it now.</summary>
@@ -276,13 +275,6 @@ internal static class ChangeCommands
         {
             return null;        // only the change itself says how the command ends
         }
-    }
-
-    private static async Task<ClusterStatus> ShowWaitAsync(Task<ClusterStatus> change, string work, Output output)
-    {
-        var elapsed = Stopwatch.StartNew();
-        while (await IsRunningAsync(change)) output.ShowProgress($"{work} for {elapsed.Elapsed.TotalSeconds:0} s");
-        return await change;
     }
 
     private static async Task<bool> IsRunningAsync(Task work)
