@@ -36,6 +36,12 @@ internal static class JsonText
         };
     }
 
+    /// <summary>Returns the contract of the derived type that an object names; the declared one if it names none.</summary>
+    public static ContractType? FindDerivedType(JsonElement value, ContractType? declared) =>
+        declared?.Discriminator is { } discriminator && value.TryGetProperty(discriminator, out var derived)
+            ? declared.Find($"{discriminator}={derived}")?.Type
+            : declared;
+
     public static string GetJson(this JsonElement owner, string member) => Normalize(owner.GetProperty(member));
 
     public static string? FindJson(this JsonElement owner, string member) =>
@@ -70,9 +76,7 @@ internal static class JsonText
 
     private static IEnumerable<string> NormalizeMembers(JsonElement value, ContractType? type, int level)
     {
-        if (type?.Discriminator is { } discriminator && value.TryGetProperty(discriminator, out var derived))
-            type = type.Find($"{discriminator}={derived}")?.Type;
-
+        type = FindDerivedType(value, type);
         var members =
             from member in value.EnumerateObject()
             let part = type?.Form is ContractForm.Object or ContractForm.Cases ? type.Find(member.Name) : null

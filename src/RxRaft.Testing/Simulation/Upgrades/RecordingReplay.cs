@@ -71,6 +71,7 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
 
         RequireState(ReadState(history.End), history.End, ChangedFormat, FormatRemedy);
         if (hasOwnFormat) RequireState(state, history.End, "after the last command", RuleRemedy);
+        RequireComparers(state, history.End, "after the last command", RuleRemedy);
         return machine.RequireSnapshot(state);
     }
 
@@ -81,6 +82,7 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
             : level == stateMachine.MinFeatureLevel ? (ReadState(history.Start), ChangedFormat, FormatRemedy)     // no UpgradeState is left
             : (machine.UpgradeRecorded(ReadState(history.BeforeUpgrade)), "UpgradeState has changed", StateRemedy);
         RequireState(start, history.Start, cause, remedy);
+        RequireComparers(start, history.Start, cause, remedy);
 
         // The recording also began with a state that was read back. Unlike the recorded state, this one still has the data of removed
         // members, so a rule that uses them is found.
@@ -121,6 +123,16 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
             ? $"{member ?? "the stored state"} differs"
             : Describe(JsonDifference.Find(recorded, states.DropRemovedMembers(json), "state"), _ => "absent");
         throw CreateViolation($"{cause}: {difference}", remedy);
+    }
+
+    /// <remarks>Another comparer changes the rules, but only for keys that a recording is unlikely to have.</remarks>
+    private void RequireComparers(TState state, string recorded, string cause, string remedy)
+    {
+        if (machine.States.IsOwnFormat(recorded)) return;
+
+        var json = machine.States.DropRemovedMembers(machine.WriteState(state));
+        if (RecordedComparers.DescribeDifference(recorded, json, stateMachine.Contract.State) is { } difference)
+            throw CreateViolation($"{cause}: {difference}", remedy);
     }
 
     private bool HaveSameData(string state, string other) => machine.States.Inspect(state).Digest == machine.States.Inspect(other).Digest;

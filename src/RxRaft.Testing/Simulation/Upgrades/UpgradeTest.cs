@@ -10,8 +10,8 @@ public static class UpgradeTest
     private const int DefaultCommandCount = 100;
 
     /// <summary>
-    /// Replays the recording of each supported feature level with today's code. Compares the contract, the initial state, and the result
-    /// and the state after each command. Then migrates the last state to the highest level.
+    /// Replays the recording of each supported feature level with today's code. Compares the contract, the initial state with its
+    /// comparers, and the result and the state after each command. Then migrates the last state to the highest level.
     /// </summary>
     /// <param name="workload">
     /// The state machine and a generator of its commands. The generator runs only for a new recording, so you can change it freely.
