@@ -12,6 +12,7 @@ namespace RxRaft.Generators;
 internal sealed class CallGraph
 {
     private readonly SourceCode code;
+    private readonly Reach reach;
     private readonly MemberChanges changes;
     private readonly Queue<(IOperation Code, CallPath Path)> waiting = new();
     private readonly HashSet<IOperation> visited = [];
@@ -21,14 +22,16 @@ internal sealed class CallGraph
     private readonly HashSet<ISymbol> initializedMembers = new(SymbolEqualityComparer.Default);
     private readonly HashSet<ISymbol> existingTypes;
 
-    public CallGraph(SourceCode code, EntryPoints entryPoints)
+    public CallGraph(SourceCode code, EntryPoints entryPoints, Reach reach)
     {
         this.code = code;
+        this.reach = reach;
         changes = new(code);
-        Entries = [.. entryPoints.FindAll()];
+        Entries = [.. entryPoints.FindAll().Where(reach.Enters)];
         StateMachines = [.. entryPoints.StateMachines];
         DataTypes = code.FindContainedTypes([.. entryPoints.Commands, .. Entries.SelectMany(entry => entry.InputTypes)]);
         existingTypes = code.FindContainedTypes(StateMachines);
+        existingTypes.RemoveWhere(type => !reach.Holds(type));
         existingTypes.UnionWith(DataTypes);
         existingTypes.RemoveWhere(entryPoints.IsExcluded);
         foreach (var group in Entries.GroupBy(entry => entry.HasContext))
@@ -101,7 +104,7 @@ internal sealed class CallGraph
             var operation = operations.Pop();
             var isDeclaration = operation is ILocalFunctionOperation && operation != body.Code;
             if (isDeclaration || operation is INameOfOperation or IAttributeOperation || Logging.IsLogging(operation)) continue;
-            if (ComparesHashCodes(operation)) continue;
+            if (ComparesHashCodes(operation) || !reach.Follows(operation)) continue;
 
             reached.Add((operation, body.Path));
             Follow(operation, body.Path);
@@ -183,7 +186,7 @@ internal sealed class CallGraph
         }
 
         var target = targets[(method, receiver)] = new(method, receiver, site, path);
-        if (receiver is not { IsAbstract: true }) AddCallee(target, method);
+        if (receiver is null || (!receiver.IsAbstract && reach.AssumesDeclaredClass)) AddCallee(target, method);
 
         // Nearly any type can be behind an object or an IEnumerable.
         if (receiver is null || (TypeGraph.IsLibraryType(receiver) && receiver.Name != "TimeProvider")) return;

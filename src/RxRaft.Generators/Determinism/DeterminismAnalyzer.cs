@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace RxRaft.Generators;
 
-/// <summary>Warns about code that <c>Apply</c> can reach, and that gives different results at different nodes or in a replay.</summary>
+/// <summary>Reports code that <c>Apply</c> can reach, and that gives different results at different nodes or in a replay.</summary>
 /// <remarks>§2.1. The manual describes its rules and its limits in reference/analyzer.md.</remarks>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class DeterminismAnalyzer : DiagnosticAnalyzer
@@ -36,17 +36,30 @@ internal sealed class DeterminismAnalyzer : DiagnosticAnalyzer
     private static IEnumerable<Diagnostic> Analyze(Compilation compilation, AnalyzerOptions options, CancellationToken cancellation)
     {
         var code = new SourceCode(compilation, cancellation);
-        var graph = new CallGraph(code, new EntryPoints(code, options.AnalyzerConfigOptionsProvider));
+        var entryPoints = new EntryPoints(code, options.AnalyzerConfigOptionsProvider);
+        var graph = new CallGraph(code, entryPoints, Reach.Possible);
+        var certain = new CertainReach(code, graph);
+
+        // A sound project does not pay for the second graph.
+        var certainPaths = new Lazy<ILookup<IOperation, CallPath>>(
+            () => new CallGraph(code, entryPoints, certain).Reached.ToLookup(reached => reached.Operation, reached => reached.Path));
         var logging = new Logging(code);
         var shared = new SharedStateAnalysis(code, graph);
         var order = new HashOrderAnalysis(code, graph);
+        var json = new JsonOrderAnalysis(code, graph);
         var reported = new HashSet<(SyntaxNode, Hazard)>();
-        foreach (var (operation, path) in graph.Reached)
+        foreach (var (operation, possiblePath) in graph.Reached)
         {
             var hazard = LibraryHazards.Find(operation, code, graph)
-                ?? (shared.ReadsMutableData(operation) ? Hazard.SharedState : order.Matters(operation) ? Hazard.HashOrder : null);
+                ?? (shared.ReadsMutableData(operation) ? Hazard.SharedState : null)
+                ?? (order.Matters(operation) ? Hazard.HashOrder : null)
+                ?? (json.Matters(operation) ? Hazard.JsonOrder : null);
             if (hazard is null || IsUnusedFallback(operation, graph)) continue;
             if (!hazard.HasSideEffects && logging.IsOnlyLogged(operation)) continue;
+
+            var certainPath = hazard.CanBeError && certain.HasRealSource(operation) ? certainPaths.Value[operation].FirstOrDefault() : null;
+            var severity = certainPath is null ? DiagnosticSeverity.Warning : DiagnosticSeverity.Error;
+            var path = certainPath ?? possiblePath;
 
             // Generated code is reported at its caller, where a user can change or suppress something. But it has caches of its own,
             // and a [GeneratedRegex] reads its default timeout from the environment.
@@ -56,7 +69,7 @@ internal sealed class DeterminismAnalyzer : DiagnosticAnalyzer
             // One warning for `File.OpenRead(path).Length`. The inner operation is reached later.
             if (site.Ancestors().Any(outer => outer.SpanStart == site.SpanStart && reported.Contains((outer, hazard)))) continue;
 
-            if (reported.Add((site, hazard))) yield return hazard.CreateWarning(site, Describe(operation, hazard), path);
+            if (reported.Add((site, hazard))) yield return hazard.CreateDiagnostic(site, Describe(operation, hazard), path, severity);
         }
     }
 

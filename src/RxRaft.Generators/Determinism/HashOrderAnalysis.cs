@@ -31,6 +31,11 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
 
     public static bool IsFloatingPoint(ITypeSymbol? type) => type?.SpecialType is SpecialType.System_Double or SpecialType.System_Single;
 
+    public static bool HasUnstableOrder(ITypeSymbol? type) => IsHashCollection(type) && !HasStableOrder(type!);
+
+    public static bool IsSort(IOperation call) =>
+        call.GetMember()?.Name is "Sort" or "Order" or "OrderDescending" or "OrderBy" or "OrderByDescending";
+
     /// <summary>Whether an operation is a hash collection that is enumerated, in a way that lets the order reach an outcome.</summary>
     public bool Matters(IOperation collection)
     {
@@ -39,9 +44,10 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
             IForEachLoopOperation or ISpreadOperation => true,
             IConversionOperation conversion => IsOrdered(conversion.Type),
             var user => (user is IArgumentOperation ? user.Parent : user)?.GetMember() is { } member && !code.Declares(member)
-                && member.Name is "Keys" or "Values" or "Pairs" or "AsEnumerable" or "ToSeq" or "ToArray" or "ToList" or "Fold",
+                && (member.Name is "Keys" or "Values" or "Pairs" or "AsEnumerable" or "ToSeq" or "ToArray" or "ToList"
+                    || VisitsEachItem(member)),
         };
-        if (!enumerates || !IsHashCollection(collection.Type) || HasStableOrder(collection.Type!)) return false;
+        if (!enumerates || !HasUnstableOrder(collection.Type)) return false;
 
         // A static Dictionary or HashSet that is filled once enumerates its items in insertion order.
         if (collection.WithoutConversions().GetMember() is { IsStatic: true, Kind: SymbolKind.Field or SymbolKind.Property }
@@ -108,6 +114,8 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
     private bool IsUsedByCallee(IArgumentOperation argument, bool isCopy)
     {
         var call = argument.Parent!;
+        if (JsonOrderAnalysis.KeepsOrder(call, code)) return isCopy;
+
         if (code.FindParameter(argument) is not { } parameter)
             return call is IObjectCreationOperation && !TypeGraph.IsLibraryType(call.Type!) ? isCopy : IsUsedByLibrary(call);
 
@@ -167,20 +175,41 @@ internal sealed class HashOrderAnalysis(SourceCode code, CallGraph graph)
             "Join" or "Concat" or "AppendJoin" when !IsSequence(call.Type) => true,
             nameof(ToString) when call.GetReceiver()?.Type?.Name == "StringBuilder" => true,
             "Select" when lambda?.Symbol.Parameters.Length == 2 => true,
-            "Aggregate" or "Fold" or "ForEach" or "Iter" => body is not null && (IsUsedInLoop(body)
-                || (IsOrdered(call.Type) && IsUsed(call, isCopy: true))
-                || IsFloatingPoint(call.Type) || call.Type?.SpecialType == SpecialType.System_String),
+            _ when VisitsEachItem(call.GetMember()) => FindSteps(call).Any(step => IsUsedInLoop(step) || IsUsedInTotal(call)),
             "AddRange" or "InsertRange" when call.Type?.SpecialType == SpecialType.System_Void => call.GetReceiver() is { } list
                 && IsOrdered(list.Type) && (list is not ILocalReferenceOperation local || IsUsed(local.Local, isCopy: true)),
             _ => IsOrdered(call.Type) && IsUsed(call, isCopy: true),
         };
     }
 
+    /// <summary>Returns the code that a fold or a <c>ForEach</c> runs for each item: a lambda, or a method of the project.</summary>
+    private IEnumerable<LoopBody> FindSteps(IOperation call)
+    {
+        // The first parameter of a fold is the accumulator. A key and its value may follow.
+        var skipped = IsFold(call.GetMember()) ? 1 : 0;
+        var function = call.ChildOperations.SelectMany(argument => argument.ChildOperations.OfType<IDelegateCreationOperation>())
+            .FirstOrDefault()?.Target;
+        return function switch
+        {
+            IAnonymousFunctionOperation lambda => [new(code, graph, lambda.Body, lambda.Symbol.Parameters.Skip(skipped))],
+            IMethodReferenceOperation =>
+                from method in graph.FindCallees(function)
+                from body in code.GetBodies(method.OriginalDefinition)
+                select new LoopBody(code, graph, body, method.OriginalDefinition.Parameters.Skip(skipped)),
+            _ => [],
+        };
+    }
+
+    private bool IsUsedInTotal(IOperation fold) => IsFloatingPoint(fold.Type) || fold.Type?.SpecialType == SpecialType.System_String
+        || ((IsOrdered(fold.Type) || fold.Type?.Name == "StringBuilder") && IsUsed(fold, isCopy: true));
+
     private static bool IsInside(IOperation use, ISymbol member) => member.DeclaringSyntaxReferences.Any(declaration =>
         declaration.SyntaxTree == use.Syntax.SyntaxTree && declaration.Span.Contains(use.Syntax.Span));
 
-    private static bool IsSort(IOperation call) =>
-        call.GetMember()?.Name is "Sort" or "Order" or "OrderDescending" or "OrderBy" or "OrderByDescending";
+    private static bool IsFold(ISymbol? method) =>
+        method?.Name is "Aggregate" or "Fold" or "FoldBack" or "FoldWhile" or "FoldUntil" or "fold" or "foldBack";
+
+    private static bool VisitsEachItem(ISymbol? method) => IsFold(method) || method?.Name is "ForEach" or "Iter" or "iter";
 
     private static bool IsCount(IOperation? call) =>
         call?.GetMember()?.Name is "Count" or "LongCount" or "Length" or "Any" && call.ChildOperations.Count == 1

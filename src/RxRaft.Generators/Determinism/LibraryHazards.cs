@@ -52,7 +52,7 @@ internal static class LibraryHazards
                 or ("System.Security.Cryptography", "RandomNumberGenerator", _)
                 or ("System.Linq", "Enumerable", "Shuffle")
                 or ("LanguageExt", "Prelude", "random" or "randomBase64") => Hazard.Random,
-            ("System", "Random", ".ctor") when HasParameters(member, 0) => Hazard.Random,
+            ("System", "Random", ".ctor") when HasParameters(member, 0) && !IsBaseOfOwnGenerator(operation) => Hazard.Random,
 
             ("System", "Guid", "NewGuid" or "CreateVersion7")
                 or ("System.IO", "Path", "GetRandomFileName")
@@ -66,6 +66,9 @@ internal static class LibraryHazards
                 or ("NodaTime", _, "GetSystemDefault") => Hazard.TimeZone,
             ("System", "DateTimeOffset", "op_Implicit" or ".ctor") or ("System", "DateTime", "ToUniversalTime")
                 when operation.ChildOperations is { Count: 1 } operands && IsTakenForLocalTime(operands.First(), code) => Hazard.TimeZone,
+
+            _ when operation is IInvocationOperation call && ParsedTimes.IsParser(member) =>
+                ParsedTimes.UsesLocalZone(call) ? Hazard.ParsedTime : null,
 
             ("System", "HashCode", "Combine" or "ToHashCode") => Hazard.HashCode,
             (_, _, nameof(GetHashCode)) when (TypeGraph.IsLibraryType(type) || member.IsImplicitlyDeclared)
@@ -99,13 +102,18 @@ internal static class LibraryHazards
 
     private static bool HasParameters(ISymbol member, int count) => member is IMethodSymbol method && method.Parameters.Length == count;
 
+    /// <summary>Whether a constructor of <c>Random</c> is called for a derived class that computes its own numbers.</summary>
+    private static bool IsBaseOfOwnGenerator(IOperation call) => call is IInvocationOperation
+        && call.SemanticModel?.GetDeclaredSymbol(call.Ancestors().Last().Syntax) is { } declaration
+        && (declaration as ITypeSymbol ?? declaration.ContainingType).GetMembers().OfType<IMethodSymbol>()
+            .Any(method => method.OverriddenMethod?.ContainingType.IsIn("System.Random") == true);
+
     /// <summary>Whether a value is certainly a <c>DateTime</c> without a kind. .NET converts that with the zone of the machine.</summary>
     private static bool IsTakenForLocalTime(IOperation value, SourceCode code) => (GetTypeName(value), value.GetMember()) switch
     {
         _ when value is IArgumentOperation argument => IsTakenForLocalTime(argument.Value, code),
-        (_, ILocalSymbol variable) => code.FindReferences(variable).All(use => use.FindWrite() is null)
-            && code.GetBodies(variable).FirstOrDefault() is IVariableInitializerOperation initializer
-            && !initializer.Descendants().Any(part => variable.IsSame(part.GetMember())) && IsTakenForLocalTime(initializer.Value, code),
+        (_, ILocalSymbol variable) => code.FindOnlyValue(variable) is { } initial && IsTakenForLocalTime(initial, code),
+        (_, var member) when value is IInvocationOperation call && ParsedTimes.IsParser(member) => ParsedTimes.HasNoKind(call),
         ("DateTimeOffset", { Name: "Date" or "DateTime" }) => true,
         ("DateTime" or "DateOnly", IMethodSymbol { Name: ".ctor" or "ToDateTime" } method) =>
             method.Parameters.All(parameter => parameter.Name != "kind"),

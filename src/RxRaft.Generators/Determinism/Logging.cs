@@ -28,20 +28,33 @@ internal sealed class Logging(SourceCode code)
     };
 
     /// <summary>Whether the value of an operation reaches nothing but logs.</summary>
-    public bool IsOnlyLogged(IOperation value) => IsOnlyLogged(value, visited: []);
+    public bool IsOnlyLogged(IOperation value) => ReachesOnlyLogsOr(value, isOtherEnd: _ => false);
+
+    /// <summary>Whether the value of an operation reaches nothing but logs, and operations that count as such.</summary>
+    public bool ReachesOnlyLogsOr(IOperation value, Func<IOperation, bool> isOtherEnd) => IsOnlyLogged(value, isOtherEnd, visited: []);
 
     private static bool IsLogger(ITypeSymbol type) => type.IsIn(Libraries) || type.IsIn("System.Diagnostics.Activity");
 
     private static bool IsOnlyRead(IOperation condition) => condition.DescendantsAndSelf().All(part =>
         part.FindWrite() is null && (part is not IInvocationOperation || IsLogging(part)));
 
-    private bool IsOnlyLogged(IOperation value, HashSet<IOperation> visited)
+    /// <summary>Whether a part of a condition leaves something behind for the code after it.</summary>
+    private static bool MayKeepValue(IOperation part) => part.FindWrite() is not null
+        || part is IDeclarationPatternOperation or IRecursivePatternOperation { DeclaredSymbol: not null }
+        || (part is IInvocationOperation { TargetMethod.ContainingType: var type }
+            && (!TypeGraph.IsLibraryType(type) || HashOrderAnalysis.IsSequence(type)));
+
+    private bool IsOnlyLogged(IOperation value, Func<IOperation, bool> isOtherEnd, HashSet<IOperation> visited)
     {
         if (!visited.Add(value) || value.Ancestors().Any(IsLogging)) return true;
 
         foreach (var user in value.Ancestors())
             switch (user)
             {
+                case var _ when isOtherEnd(user):
+                    return true;
+                case IConditionalOperation { Type: null, WhenFalse: null } branch when IsLogging(branch.WhenTrue):
+                    return !branch.Condition.DescendantsAndSelf().Any(MayKeepValue);
                 case IVariableDeclaratorOperation variable:
                     return IsAlwaysLogged(variable.Symbol);
                 case IArgumentOperation { Parent: IInvocationOperation { TargetMethod.ReturnsVoid: true } }
@@ -57,6 +70,6 @@ internal sealed class Logging(SourceCode code)
         return false;
 
         bool IsAlwaysLogged(ISymbol variable) =>
-            code.FindReferences(variable).ToList() is { Count: > 0 } uses && uses.TrueForAll(use => IsOnlyLogged(use, visited));
+            code.FindReferences(variable) is { Count: > 0 } uses && uses.All(use => IsOnlyLogged(use, isOtherEnd, visited));
     }
 }

@@ -48,6 +48,9 @@ internal sealed class LoopBody(SourceCode code, CallGraph graph, IOperation body
 
     private static bool IsNumber(ITypeSymbol type) => type.SpecialType is >= SpecialType.System_SByte and <= SpecialType.System_Double;
 
+    /// <remarks>An outbox cannot be sorted later, so it counts also in a variable, as in the accumulator of a fold.</remarks>
+    private static bool IsShared(IOperation? list) => list is IMemberReferenceOperation || list?.Type.IsIn("RxRaft.Outbox") == true;
+
     private static bool Mentions(IOperation operation, ISymbol variable) =>
         operation.DescendantsAndSelf().Any(part => variable.IsSame(part.GetMember()));
 
@@ -128,7 +131,7 @@ internal sealed class LoopBody(SourceCode code, CallGraph graph, IOperation body
         if (appending.TryGetValue(key, out var appends)) return appends;
 
         appending[key] = false;     // for a recursive call
-        return appending[key] = Parts.Any(part => FindFilledList(part) is IMemberReferenceOperation
+        return appending[key] = Parts.Any(part => IsShared(FindFilledList(part))
             || (part is IInvocationOperation call && FindCalledBodies(call).Any(callee => callee.AppendsToSharedList(appending))));
     }
 

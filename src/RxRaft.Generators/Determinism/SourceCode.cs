@@ -96,6 +96,14 @@ internal sealed class SourceCode(Compilation compilation, CancellationToken canc
         ];
     }
 
+    /// <summary>Returns the initial value of a variable that is never assigned again; otherwise null.</summary>
+    public IOperation? FindOnlyValue(ILocalSymbol variable) =>
+        FindReferences(variable).All(use => use.FindWrite() is null)
+        && GetBodies(variable).FirstOrDefault() is IVariableInitializerOperation initializer
+        && !initializer.Descendants().Any(part => variable.IsSame(part.GetMember()))
+            ? initializer.Value
+            : null;
+
     /// <summary>Returns the parameter that receives an argument, if its method has code in this project.</summary>
     public IParameterSymbol? FindParameter(IOperation operation) =>
         operation is IArgumentOperation { Parameter: { ContainingSymbol: { IsAbstract: false } and IMethodSymbol method } parameter }

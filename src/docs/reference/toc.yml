@@ -8,7 +8,7 @@
   href: alarms.md
 - name: Metrics
   href: metrics.md
-- name: Compiler warnings
+- name: Compiler errors and warnings
   href: analyzer.md
 - name: The command-line tool
   href: tool.md

@@ -17,7 +17,8 @@ internal static class AnalyzedProject
         global using System; global using System.Collections.Concurrent; global using System.Collections.Generic;
         global using System.Collections.Immutable; global using System.Diagnostics; global using System.IO; global using System.Linq;
         global using System.Net.Http; global using System.Text; global using System.Threading; global using System.Threading.Tasks;
-        global using Microsoft.Extensions.Logging; global using RxRaft;
+        global using Microsoft.Extensions.Logging; global using RxRaft; global using System.Globalization;
+        global using System.Text.Json;
         """;
 
     private const string Types = """
@@ -63,10 +64,11 @@ internal static class AnalyzedProject
         var compilation = CSharpCompilation.Create("Application", trees, References, new(OutputKind.DynamicallyLinkedLibrary));
         var all = await compilation.WithAnalyzers([new DeterminismAnalyzer()], new AnalyzerOptions([], new EditorConfig()))
             .GetAllDiagnosticsAsync();
-        Assert.DoesNotContain(all, problem => problem.Severity == DiagnosticSeverity.Error || problem.Id == "AD0001");
-        return all.Where(warning => warning.Id.StartsWith("RXRAFT", StringComparison.Ordinal) && !warning.IsSuppressed)
-            .OrderBy(warning => warning.Location.SourceSpan.Start);
+        Assert.DoesNotContain(all, problem => (problem.Severity == DiagnosticSeverity.Error && !IsOwn(problem)) || problem.Id == "AD0001");
+        return all.Where(found => IsOwn(found) && !found.IsSuppressed).OrderBy(found => found.Location.SourceSpan.Start);
     }
+
+    private static bool IsOwn(Diagnostic diagnostic) => diagnostic.Id.StartsWith("RXRAFT", StringComparison.Ordinal);
 
     private sealed class EditorConfig : AnalyzerConfigOptionsProvider
     {

@@ -8,6 +8,8 @@ public sealed class HashOrderTests
 {
     private const string Loop = "foreach (var item in state.Items.Values) ";
 
+    private const string Json = "System.Text.Json.Serialization.";
+
     private const string Helpers = """
         § static class R
         {
@@ -20,6 +22,9 @@ public sealed class HashOrderTests
                 public IEnumerable<string> Arrange() => names.Order();
             }
             public static State Mail(this State state, string to) => state with { Mails = state.Mails.Add(to, default) };
+            public static Outbox<string> Send(Outbox<string> mails, string to) => mails.Add(to, default);
+            public static Outbox<string> Drop(Outbox<string> mails, string key) => mails.Remove(key);
+            public static string ToJson<T>(T value) => JsonSerializer.Serialize(value);
             public static State Note(this State state, Item item) =>
                 state with { Items = state.Items.SetItem(item.Name, item with { Notes = item.Notes.Add(item.Name) }) };
         }
@@ -106,6 +111,74 @@ public sealed class HashOrderTests
         "var stock = new Item(Name, 9, 0, []); " + Loop + "if (item.Price < stock.Price) stock = stock with { Price = stock.Price - 1 };",
         "var stock = new Item(Name, 9, 0, []); " + Loop + "stock = stock with { Price = stock.Price - item.Price };")]
     public Task Order_in_a_loop_is_reported(string faulty, string correct) => AssertFindsAsync(110, faulty, correct);
+
+    [Theory]
+    [InlineData(
+        "state.Tags.Aggregate(state.Mails, (mails, tag) => mails.Add(tag, context))",
+        "state.Tags.Order(StringComparer.Ordinal).Aggregate(state.Mails, (mails, tag) => mails.Add(tag, context))")]
+    [InlineData("state.Tags.Aggregate(state.Mails, R.Send)", "state.Tags.Aggregate(state.Mails, R.Drop)")]
+    [InlineData("state.Tags.Aggregate(state, R.Mail)", "state.Log.Aggregate(state, R.Mail)")]
+    [InlineData(
+        "state.Map.Fold(state.Mails, (mails, n) => mails.Add($\"{n}\", context))",
+        "state.Map.Fold(state.Mails, (mails, _) => mails.Add(Name, context))")]
+    [InlineData(
+        "state.Map.Keys.FoldBack(state.Mails, (mails, key) => R.Send(mails, key))",
+        "state.Map.Keys.FoldBack(state.Mails, (mails, key) => R.Drop(mails, key))")]
+    [InlineData(
+        "var mails = state.Mails; " + Loop + "mails = R.Send(mails, item.Name); state = state with { Mails = mails };",
+        "var mails = state.Mails; " + Loop + "mails = R.Drop(mails, item.Name); state = state with { Mails = mails };")]
+    [InlineData(
+        "var mails = state.Mails; " + Loop + "mails = mails.Add(item.Name, context); state = state with { Mails = mails };",
+        "var mails = state.Mails; " + Loop + "mails = mails.Remove(item.Name); state = state with { Mails = mails };")]
+    public Task Fold_into_an_outbox_is_reported(string faulty, string correct) =>
+        AssertFindsAsync(110, faulty + Helpers, correct + Helpers);
+
+    [Theory]
+    [InlineData("JsonSerializer.Serialize(state.Tags)", "JsonSerializer.Serialize(state.Tags.Order(StringComparer.Ordinal))")]
+    [InlineData("JsonSerializer.SerializeToUtf8Bytes(state.Items)", "JsonSerializer.SerializeToUtf8Bytes(state.Sorted)")]
+    [InlineData("JsonSerializer.Serialize(state.Items.Keys)", "JsonSerializer.Serialize(ImmutableHashSet.Create(1, 2))")]
+    [InlineData("JsonSerializer.Serialize(state)", "JsonSerializer.Deserialize<State>(JsonSerializer.Serialize(state))")]
+    [InlineData("JsonSerializer.SerializeToElement(state.Map)", "JsonSerializer.Serialize(state.Map).Length")]
+    [InlineData("JsonSerializer.Serialize(new { state.Tags })", "JsonSerializer.Serialize(new { state.Tags.Count })")]
+    [InlineData(
+        "var json = JsonSerializer.Serialize(state.Tags); return (state, json);",
+        "var json = JsonSerializer.Serialize(state.Tags); return (state, json.Length);")]
+    [InlineData(
+        "JsonSerializer.Serialize(new M(state.Tags)) § record M(IEnumerable<string> To);",
+        "JsonSerializer.Serialize(new M(state.Tags)) § record M(IEnumerable<string> To) "
+        + "{ public IEnumerable<string> To { get; } = To.Order(); }")]
+    [InlineData("R.ToJson(state.Tags)" + Helpers, "R.ToJson(state.Log)" + Helpers)]
+    [InlineData(
+        "JsonSerializer.Serialize(state.Items.ToDictionary())",
+        "JsonSerializer.Serialize(state.Items.OrderBy(pair => pair.Key, StringComparer.Ordinal).ToDictionary())")]
+    [InlineData(
+        "var body = new Dictionary<string, object> { [Name] = state.Tags }; return (state, JsonSerializer.Serialize(body));",
+        "var body = new Dictionary<string, object> { [Name] = state.Log }; return (state, JsonSerializer.Serialize(body));")]
+    [InlineData(
+        "JsonSerializer.Serialize(new Mail(state.Tags)) § record Mail(IEnumerable<string> To);",
+        "JsonSerializer.Serialize(new Mail(state.Sorted)) § record Mail(IReadOnlyDictionary<string, Item> Items);")]
+    [InlineData(
+        "JsonSerializer.Serialize(new Mail()) § class Mail { public ImmutableHashSet<string> To => []; }",
+        "JsonSerializer.Serialize(new Mail()) § class Mail { [" + Json + "JsonIgnore] public ImmutableHashSet<string> To => []; }")]
+    [InlineData(
+        "JsonSerializer.Serialize(state.Tags, JsonSerializerOptions.Web)",
+        "JsonSerializer.Serialize(state.Tags, JsonSerializerOptions.Web) § abstract class Sorter : "
+        + Json + "JsonConverter<ImmutableHashSet<string>>;")]
+    public Task Json_of_a_hash_collection_is_reported(string faulty, string correct) => AssertFindsAsync(110, faulty, correct);
+
+    [Theory]
+    [InlineData("shop.Prices", 1)]
+    [InlineData("shop", 1)]
+    [InlineData("Prices", 0)]
+    [InlineData("this", 0)]
+    public async Task Json_of_a_dictionary_behind_an_interface_is_reported_in_a_state_but_not_in_a_command(string value, int count) =>
+        Assert.Equal(count, (await FindMessagesAsync($$"""
+            record Shop(IReadOnlyDictionary<string, int> Prices);
+            record C(IReadOnlyDictionary<string, int> Prices) : ICommand<Shop, string>
+            {
+                public (Shop, string) Apply(Shop shop, ApplyContext context) => (shop, JsonSerializer.Serialize({{value}}));
+            }
+            """)).Length);
 
     [Theory]
     [InlineData("R.GetCheap(state).First()", "R.GetCheap(state).Count()")]

@@ -72,6 +72,34 @@ public sealed class HazardTests
     public Task Time_zone_is_reported(string faulty, string correct) => AssertFindsAsync(107, faulty, correct);
 
     [Theory]
+    [InlineData("DateTimeOffset.Parse(Name)", "DateTimeOffset.Parse(Name, null, DateTimeStyles.AssumeUniversal)")]
+    [InlineData("DateTimeOffset.Parse(\"2027-03-01\")", "DateTimeOffset.Parse(\"2027-03-01T09:00:00+02:00\")")]
+    [InlineData("DateTimeOffset.Parse($\"{Name}T09:00\")", "DateTimeOffset.Parse($\"{Name}T09:00Z\")")]
+    [InlineData("DateTimeOffset.Parse(Name).UtcDateTime", "DateTimeOffset.Parse(Name).DateTime")]
+    [InlineData("DateTimeOffset.TryParse(Name, out var time) ? time : default", "DateTimeOffset.TryParse(Name, out _)")]
+    [InlineData("DateTimeOffset.ParseExact(Name, \"HH:mm'Z'\", null)", "DateTimeOffset.ParseExact(Name, \"HH:mmzzz\", null)")]
+    [InlineData("DateTimeOffset.ParseExact(Name, \"s\", null)", "DateTimeOffset.ParseExact(Name, \"O\", null)")]
+    [InlineData("DateTimeOffset.ParseExact(Name, [\"u\", \"s\"], null)", "DateTimeOffset.ParseExact(Name, [\"u\", \"R\"], null)")]
+    [InlineData("DateTime.Parse(Name)", "DateTime.Parse(Name, null, DateTimeStyles.AdjustToUniversal)")]
+    [InlineData("DateTime.Parse(\"2027-03-01T09:00Z\")", "DateTime.Parse(\"2027-03-01T09:00\")")]
+    [InlineData(
+        "DateTime.Parse(Name, null, DateTimeStyles.AssumeUniversal)",
+        "DateTime.Parse(Name, null, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal)")]
+    [InlineData("DateTime.Parse(Name).ToUniversalTime()", "DateTime.Parse(Name + \"Z\").ToUniversalTime()")]
+    [InlineData("DateTime.ParseExact(Name, \"O\", null)", "DateTime.ParseExact(Name, \"O\", null, DateTimeStyles.RoundtripKind)")]
+    [InlineData("DateTime.ParseExact(Name, \"s\", null) < context.WallClock", "DateTime.ParseExact(Name, \"s\", null)")]
+    [InlineData("DateTime.ParseExact(Name, \"s\", null, DateTimeStyles.AssumeLocal)", "DateTime.ParseExact(Name, Name, null)")]
+    [InlineData("Convert.ToDateTime(Name)", "DateOnly.Parse(Name)")]
+    public Task Parsed_time_is_reported_if_the_local_zone_can_change_it(string faulty, string correct) =>
+        AssertFindsAsync(107, faulty, correct);
+
+    [Fact]
+    public Task Generator_that_computes_its_own_numbers_is_not_reported() => AssertFindsAsync(
+        102,
+        "new Dice(1).Next() § class Dice : Random { public Dice(int seed) : base() { } }",
+        "new Dice(1).Next() § class Dice : Random { public Dice(int seed) : base() { } protected override double Sample() => 0; }");
+
+    [Theory]
     [InlineData("Name.GetHashCode() % 4", "Name.Length.GetHashCode() % 4")]
     [InlineData("StringComparer.Ordinal.GetHashCode(Name)", "Guid.Empty.GetHashCode()")]
     [InlineData("state.GetHashCode()", "state.Equals(state)")]
@@ -129,6 +157,8 @@ public sealed class HazardTests
     [InlineData("var watch = Stopwatch.StartNew(); watch.Stop(); if (watch.ElapsedTicks > 9) S.Log.LogWarning(\"{Time}\", watch.Elapsed);")]
     [InlineData("var start = Stopwatch.GetTimestamp(); S.Time.Record(Stopwatch.GetElapsedTime(start).Ticks);")]
     [InlineData("S.Write($\"{DateTime.Now} {Environment.MachineName}\"); Debug.WriteLine(DateTime.Now);")]
+    [InlineData("var start = Stopwatch.GetTimestamp(); if (Stopwatch.GetElapsedTime(start).Ticks > 9) S.Log.LogWarning(\"Slow\");")]
+    [InlineData("if (Random.Shared.Next(100) == 0) S.Log.LogDebug(\"A sample\");")]
     public async Task Logging_may_use_anything(string statements) => Assert.Empty(await FindMessagesAsync(InApply(statements), """
         static class S
         {
