@@ -19,12 +19,13 @@ public static class Raft
     /// <param name="stateMachines">All state machines of the node. By default a main one at level 1.</param>
     /// <param name="contracts">The contracts of all levels of these state machines. By default the cluster records no contracts.</param>
     /// <param name="requiresCreation">See <see cref="IdentityState.RequiresCreation"/>.</param>
+    /// <param name="build">See <see cref="NodeInfo.Build"/>.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
         NodeId self, ClusterConfiguration listedMembers, ProtocolOptions settings, PersistentState recovered, ulong startId,
         string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel,
         IReadOnlyList<StateMachineSupport>? stateMachines = null, IReadOnlyList<RecordedContract>? contracts = null,
-        bool requiresCreation = false)
+        bool requiresCreation = false, uint build = 0)
     {
         var level = recovered.Log.Configuration.Metadata.LibraryLevel;
         Require(level <= maxLibraryLevel,
@@ -49,6 +50,7 @@ public static class Raft
         var dropsDigest = !settings.CheckReplay && recovered.Metadata?.ReplayDigest is not null;
         return ReportStart(started, dropsDigest)
             .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, stateMachines ?? NodeInfo.DefaultMachines, address))
+            .Then(ResultChecks.OnStart, build)
             .WithDerivedEffects(before: stored);            // writes the new start, and restores the snapshot
     }
 
@@ -110,6 +112,7 @@ public static class Raft
     private static Transition ApplyRules(NodeState before, Input input) => ApplyInput(before, input)
         .Then(Proposals.AnswerAbandonedRequests, before)
         .Then(Identification.AfterStep, before)
+        .Then(ResultChecks.AfterStep, before)
         .Then(LeaderPreference.AfterStep, before)
         .Then(Compaction.AfterStep, before)
         .Then(SnapshotRepair.AfterStep)
@@ -126,9 +129,9 @@ public static class Raft
         Input.LinkBusy(var peer) => BusyLinks.OnLinkBusy(state, peer),
         Input.Persisted persisted => Election.OnPersisted(state, persisted)
             .Then(Commitment.OnPersisted, persisted.LastLog),
-        Input.Propose(var proposals) when state.HasAlarm(AlarmKind.ApplyStopped) =>
+        Input.Propose(var proposals) when ApplyFailures.GivesNoAnswers(state) =>
             ApplyFailures.Reject(state, Proposal.Unpack(proposals).Map(proposal => proposal.Request)),
-        Input.Read(var requests) when state.HasAlarm(AlarmKind.ApplyStopped) => ApplyFailures.Reject(state, requests),
+        Input.Read(var requests) when ApplyFailures.GivesNoAnswers(state) => ApplyFailures.Reject(state, requests),
         Input.Propose(var proposals) => Proposals.OnPropose(state, proposals),
         Input.Read(var requests) => LinearizableReads.OnRead(state, requests),
         Input.Bootstrap(var request) => Bootstrap.OnBootstrap(state, request),
@@ -146,7 +149,11 @@ public static class Raft
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
         Input.LeaderWorkChanged(var drainTimeout) => LeaderDrain.OnLeaderWorkChanged(state, drainTimeout),
         Input.DigestComputed computed => StateChecks.OnDigestComputed(state, computed),
-        Input.ReplayDigestComputed(var digest) => ReplayDigests.OnComputed(state, digest),
+        Input.ReplayDigestComputed(var digest) => StateChecks.StoreForReplay(state, digest),
+        Input.ResultsHeld(var results) => ResultChecks.OnResultsHeld(state, results),
+        Input.ResultsRead read => ResultChecks.OnResultsRead(state, read),
+        Input.StoredResultsRead read => ResultChecks.OnStoredResultsRead(state, read),
+        Input.ResultDiffers(var problem) => state.WithReason(new Reason.ResultDiffers(problem)),
         Input.StateMachineMeasured(var status) => LeaderFitness.NoteStall(state, StateMachineStalls.OnMeasured(state, status)),
         Input.StorageMeasured(var status) => SlowStorage.OnMeasured(state, status),
         Input.ProbeStorage => SlowStorage.OnProbeStorage(state),
@@ -217,6 +224,9 @@ public static class Raft
         RaftMessage.ReadIndex request => LinearizableReads.OnReadIndex(state, from, request),
         RaftMessage.ReadIndexReply reply => LinearizableReads.OnReadIndexReply(state, from, reply),
         RaftMessage.ReportDigest report => StateChecks.OnDigest(state, from, report.Digest),
+        RaftMessage.CompareResults request => ResultChecks.OnCompareResults(state, from, request),
+        RaftMessage.CompareResultsReply reply => ResultChecks.OnCompareResultsReply(state, from, reply),
+        RaftMessage.ShareResults shared => ResultChecks.OnShareResults(state, shared),
         RaftMessage.ReadClock or RaftMessage.ReadClockReply => throw Unreachable.Case(message),
         RaftMessage.Forward request => Proposals.OnForward(state, from, request),
         RaftMessage.ForwardReply reply => Proposals.OnForwardReply(state, from, reply),

@@ -31,5 +31,9 @@ public sealed class ReportingStorage(IStorage inner, Action<LogPosition> onDurab
         inner.SaveSnapshot(last, configuration, write);
 
     public Option<Stream> OpenSnapshot(Snapshot snapshot) => inner.OpenSnapshot(snapshot);
+
+    public void WriteDigests(long offset, ReadOnlySpan<byte> bytes) => inner.WriteDigests(offset, bytes);
+
+    public int ReadDigests(long offset, Span<byte> destination) => inner.ReadDigests(offset, destination);
 }
 // end-snippet

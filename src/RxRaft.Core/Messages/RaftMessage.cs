@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Protocol;
 
 /// <summary>
@@ -30,6 +32,9 @@ public closed record RaftMessage
         InstallSnapshotReply => "InstallSnapshot reply",
         TimeoutNow => "TimeoutNow",
         ReportDigest => "ReportDigest",
+        CompareResults => "CompareResults",
+        CompareResultsReply => "CompareResults reply",
+        ShareResults => "ShareResults",
         ReadClock => "ReadClock",
         ReadClockReply => "ReadClock reply",
         ReadIndex => "ReadIndex",
@@ -224,6 +229,23 @@ public closed record RaftMessage
     /// <param name="Term">The sender's term.</param>
     /// <param name="Digest">The digest at a committed entry, so it is valid in every term.</param>
     public sealed record ReportDigest(Term Term, StateDigest Digest) : RaftMessage(Term);
+
+    /// <summary>Asks a voter for its digests of the results for which the sender's clients wait.</summary>
+    /// <param name="Term">The sender's term. The entries are committed, so the request is valid in every term.</param>
+    /// <param name="Committed">A committed entry, at or after those of the results.</param>
+    /// <param name="Results">The sender's own digests, in the order of the log. At least one.</param>
+    public sealed record CompareResults(Term Term, LogPosition Committed, IReadOnlyList<ResultDigest> Results) : RaftMessage(Term);
+
+    /// <summary>The reply to <see cref="CompareResults"/>, when the sender has applied those entries.</summary>
+    /// <param name="Term">The sender's term.</param>
+    /// <param name="Results">The sender's own digests for the same entries.</param>
+    public sealed record CompareResultsReply(Term Term, IReadOnlyList<ResultDigest> Results) : RaftMessage(Term);
+
+    /// <summary>Gives a node that has restarted the last digests that the sender has stored. There is no reply.</summary>
+    /// <param name="Term">The sender's term.</param>
+    /// <param name="Build">The build that has computed them. The receiver has another one.</param>
+    /// <param name="Results">The digests, in the order of the log. At least one.</param>
+    public sealed record ShareResults(Term Term, uint Build, IReadOnlyList<ResultDigest> Results) : RaftMessage(Term);
 
     /// <summary>Asks for the receiver's wall clock. Every member asks every voter from time to time.</summary>
     /// <param name="Term">The sender's term. The receiver ignores it.</param>

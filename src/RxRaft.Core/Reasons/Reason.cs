@@ -49,6 +49,10 @@ public closed record Reason
     /// <param name="Problem">How many they were, and why the first one was dropped, in English.</param>
     public sealed record ResultsDropped(LogIndex Index, string Problem) : Reason;
 
+    /// <summary>A command has different results in two builds. A comparison of the states decides whether a node stops.</summary>
+    /// <param name="Problem">An English sentence that names the command and both builds.</param>
+    public sealed record ResultDiffers(string Problem) : Reason;
+
     /// <summary>The node uses other timeouts from now on (§6.4.1).</summary>
     /// <param name="Timeouts">Those of the cluster.</param>
     /// <param name="Configured">Those with which the node was started.</param>

@@ -18,6 +18,7 @@ internal static class ReasonText
         Reason.FeatureLevelRaised { StateMachine: StateMachineLevel.Main } r => TextFormat.Invariant($"Feature level raised to {r.Level}"),
         Reason.FeatureLevelRaised r => TextFormat.Invariant($"The state machine '{r.StateMachine}' is active at feature level {r.Level}"),
         Reason.CommandFailed r => $"Command at {r.Index} failed and changed nothing: {r.Problem}",
+        Reason.ResultDiffers r => $"{r.Problem}. A changed result needs a new feature level, and must not depend on the process",
         Reason.ResultsDropped r => $"Results in the snapshot at {r.Index} were dropped, so a repeated request may get none: {r.Problem}",
         Reason.TimeoutsChanged r => $"Using the cluster's timeouts: {r.Timeouts}"
             + (r.Timeouts == r.Configured ? "" : $". This node's own settings apply when all voters have them: {r.Configured}"),

@@ -51,24 +51,26 @@ public sealed record AlarmKind(string Name)
     /// </remarks>
     public static readonly AlarmKind SnapshotFailed = new(nameof(SnapshotFailed));
 
-    /// <summary>This node and the named ones have different states after the same commands, so they answer reads differently.</summary>
+    /// <summary>This node and the named ones have different states after the same commands.</summary>
     /// <remarks>
     /// Look for a rule that has changed without a feature level, different versions of the .NET runtime, an <c>Apply</c> that is not
     /// deterministic, or a serializer that loses data. A node whose stored data differs from that of a majority of the voters also stops
-    /// applying: follow the steps for its alarm <c>ApplyStopped</c>. Otherwise correct the cause, and read the states to find the right
-    /// one. Make a node with that state the leader, and run <c>rxraft snapshot</c> with its <c>--url</c>. Then replace the others like
-    /// lost disks, one at a time. The alarm ends at the first check at which the nodes agree.
+    /// applying: follow the steps for its alarm <c>ApplyStopped</c>. If no state has a majority, no node gives answers: roll back, or
+    /// choose the state to keep. Run <c>rxraft snapshot</c> and <c>rxraft backup --stale</c> with the <c>--url</c> of its node, and restore
+    /// that backup. In all other cases, correct the cause, and read the states to find the right one. Make a node with that state the
+    /// leader, and run <c>rxraft snapshot</c> with its <c>--url</c>. Then replace the others like lost disks, one at a time. The alarm ends
+    /// at the first check at which the nodes agree.
     /// </remarks>
     public static readonly AlarmKind StateDiverged = new(nameof(StateDiverged));
 
     /// <summary>
     /// The program is too old for the named entry or snapshot, cannot read it, has run out of memory, or has failed a check of its
-    /// determinism. Or the node's data differs from what it had before its restart, or from the data of a majority of the voters. The node
-    /// still votes and replicates, but it rejects requests, and its log grows.
+    /// determinism. Or the node's data or a result differs from what it had before its restart, or its data from that of a majority of the
+    /// voters. The node still votes and replicates, but it rejects requests, and its log grows.
     /// </summary>
     /// <remarks>
     /// Restart the node with more memory, or with a program that is corrected as the message says. If its data differs, restart it with
-    /// the release and the .NET runtime that it ran before. If the majority has the faulty release instead, roll those nodes back first.
+    /// the release and the .NET runtime that it ran before. If the majority has the faulty release instead, upgrade this node too.
     /// If a node stops again although all now run the correct release, start it once with <c>CheckReplay=false</c>. With a changed rule,
     /// that option rewrites acknowledged data. If the node then still differs from the majority, its snapshot is wrong: replace it like a
     /// node with a lost disk. If the node also has the alarm <c>SnapshotDamaged</c>, both end with the repair.

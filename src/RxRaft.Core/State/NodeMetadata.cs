@@ -43,6 +43,14 @@ public sealed record NodeInfo(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? NewerRelease { get; init; }
 
+    /// <summary>A hash of the code of the state machines and of the runtime; 0 without state machines, and for RxRaft 0.1.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public uint Build { get; init; }
+
+    /// <summary>Whether the node has stopped applying because that build contradicts its earlier run, or the majority.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsContradicted { get; init; }
+
     /// <summary>Returns the highest level of a state machine; 0 if the node lacks it.</summary>
     internal int GetMaxFeatureLevel(string name) => FindMachine(name)?.MaxFeatureLevel ?? 0;
 

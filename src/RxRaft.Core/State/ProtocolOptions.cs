@@ -42,14 +42,15 @@ public sealed record ProtocolOptions
     /// The time between two comparisons of the states of all members; the leader's setting counts. Each adds one entry to the log, and
     /// reads the whole state in the background. A difference raises an alarm, and shortens this time to 20 s while it lasts. A node whose
     /// stored data differs from that of a majority of the voters stops applying. When a member has restarted or joined, further comparisons
-    /// follow after 2 s, 4 s, 8 s and so on, or later for a large state. 0 turns all of them off. Default: 5 minutes.
+    /// follow after 2 s, 4 s, 8 s and so on, and every second while voters run different builds; later for a large state. 0 turns all
+    /// of them off. Default: 5 minutes.
     /// </summary>
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Whether the node stores a digest of its state, and compares it with the replay of its log after a restart. If the stored data
-    /// differs, the node stops applying. That finds a rule that was changed without a feature level. If it is false, the node
-    /// deletes the digest at its start, and accepts the state that the replay gives. Default: true.
+    /// Whether the node stores digests of its state and its results, and compares them with the replay of its log after a restart. If
+    /// they differ, the node stops applying. That finds a rule that was changed without a feature level. If it is false, the node deletes
+    /// the digests at its start, and accepts the state that its snapshot and the replay give. Default: true.
     /// </summary>
     public bool CheckReplay { get; init; } = true;
 

@@ -1,6 +1,8 @@
+using System.Text.Json.Serialization;
+
 namespace RxRaft.Protocol;
 
-/// <summary>What a node knows from comparing its state with those of the other members. It is not persistent.</summary>
+/// <summary>What a node knows from comparing its state and its results with those of the other members. It is not persistent.</summary>
 /// <param name="LastCheckTime">When the node last started a check or computed a digest; before that, its start.</param>
 /// <param name="LastAppended">The last <see cref="Payload.CheckState"/> entry that the node appended as leader.</param>
 /// <param name="Digests">The latest digest of each member, including this node.</param>
@@ -24,4 +26,27 @@ public sealed record StateCheckState(
 
     /// <summary>The last index in the latest snapshot from a leader. The node's digests up to it describe a replaced state.</summary>
     public LogIndex InstalledIndex { get; init; }
+
+    /// <summary>Whether it is proved that no state has a majority of the voters.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasNoMajority { get; init; }
+
+    /// <summary>Whether so many voters with the same build are <see cref="NodeInfo.IsContradicted"/> that the rest is no quorum.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsBuildRefuted { get; init; }
+
+    /// <summary>Whether the node applies commands, but gives no answers.</summary>
+    internal bool WithholdsAnswers => HasNoMajority || IsBuildRefuted;
+
+    /// <summary>Whether a voter has announced another <see cref="NodeInfo.Build"/> than this node. 0 does not count.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool BuildsDiffer { get; init; }
+
+    /// <summary>The results that wait for a quorum; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ResultRound? Round { get; init; }
+
+    /// <summary>The results that wait for a comparison of the states; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ResultDifference? Difference { get; init; }
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace RxRaft.Protocol;
 
 /// <summary>The digests of a node's states after one entry. Other nodes, and a replay after a restart, must reach these states.</summary>
@@ -31,19 +33,26 @@ public sealed record StateDigest(LogPosition LastApplied, Seq<StateMachineDigest
 [Experimental("RXRAFT001")]
 public sealed record StateMachineDigest(string StateMachine, ulong Contract, ulong Schema, ulong Value, ulong Data)
 {
+    /// <summary>Like <see cref="Data"/>, but 1.2 and 1.20 are the same number. 0 in a digest of RxRaft 0.1.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong Content { get; init; }
+
     internal DigestComparison CompareWith(StateMachineDigest other) =>
-        CompareWith(other.Contract, other.Schema, () => other.Value, () => other.Data);
+        CompareWith(other.Contract, other.Schema, () => other.Value, () => (other.Data, other.Content));
 
     /// <summary>Compares with another state of the same state machine.</summary>
     /// <remarks>Each function reads a whole state, so usually only one of them is called.</remarks>
-    internal DigestComparison CompareWith(ulong contract, ulong schema, Func<ulong> getValue, Func<ulong> getData)
+    internal DigestComparison CompareWith(ulong contract, ulong schema, Func<ulong> getValue, Func<(ulong, ulong)> getData)
     {
         var hasSameTypes = schema == Schema;
         if (contract != Contract && !hasSameTypes) return DigestComparison.NotComparable;
 
         // Equal objects can be written differently, as by a newer serializer.
         if (hasSameTypes && getValue() == Value) return DigestComparison.Same;
-        if (getData() != Data) return DigestComparison.DifferentData;
+
+        var (data, content) = getData();
+        var hasSameContent = content == Content && Content != 0;
+        if (data != Data) return hasSameContent ? DigestComparison.Same : DigestComparison.DifferentData;
 
         return hasSameTypes ? DigestComparison.DifferentObjects : DigestComparison.Same;
     }

@@ -24,6 +24,9 @@ internal sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TS
     /// <summary>Whether the cluster was restored while this machine was inactive. The old one may have used it after the backup.</summary>
     internal bool AwaitsRestore { get; init; }
 
+    /// <summary>The digest that its snapshot carries; null if it has none.</summary>
+    internal SnapshotDigest? Digest { get; init; }
+
     /// <summary>Creates a builder that starts with this state and applies entries. This state does not change.</summary>
     public ReplicatedStateBuilder<TState, TResult> ToBuilder() => new(this);
 
@@ -31,6 +34,11 @@ internal sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TS
     public ReplicatedStateBuilder<TState, TResult> ToBuilder(Snapshot snapshot, string machineName) =>
         new(this) { MachineName = machineName, LibraryLevel = LibraryLevels.GetActive(snapshot.Configuration.Metadata) };
 }
+
+/// <summary>The digest of the state in a snapshot. Another build must read a state with the same data.</summary>
+/// <param name="Build">The <see cref="NodeInfo.Build"/> that has written the snapshot.</param>
+/// <param name="State">The digest. The snapshot does not store its name.</param>
+internal sealed record SnapshotDigest(uint Build, StateMachineDigest State);
 
 /// <summary>Applies log entries to the replicated state.</summary>
 /// <remarks>
@@ -268,7 +276,7 @@ internal static class ReplicatedState
         var outcome = key is null
             ? ApplyCommand(stateMachine, builder, command)
             : ApplyOncePerKey(stateMachine, builder, key.Value, command);
-        session?.Add(builder.LastApplied, sequence, firstUnanswered, outcome.WithoutException());
+        session?.Add(builder.LastApplied, sequence, firstUnanswered, builder.GetStored(outcome));
         if (session is { HasStream: true } && outcome.IsApplied && builder.LibraryLevel > LibraryLevels.First)
             session.LastStreamCommand = command;
         return outcome;
@@ -282,7 +290,7 @@ internal static class ReplicatedState
         if (KeyRules.FindRejection(builder.Keys, key, builder.Context) is { } rejection) return rejection;
 
         var outcome = ApplyCommand(stateMachine, builder, command);
-        KeyRules.Remember(builder.Keys, key, builder.Context, outcome.WithoutException());
+        KeyRules.Remember(builder.Keys, key, builder.Context, builder.GetStored(outcome));
         return outcome;
     }
 
@@ -297,6 +305,15 @@ internal static class ReplicatedState
         if (builder.FeatureLevel < stateMachine.MinFeatureLevel) stateMachine.RequireFeatureLevel(builder.FeatureLevel);
 
         var command = stateMachine.CommandSerializer.Deserialize(bytes);        // a newer program may be able to read it
+        var outcome = Execute(stateMachine, builder, command);
+        var reviewed = builder.ReviewOutcome?.Invoke(outcome) ?? outcome;
+        if (!ReferenceEquals(reviewed, outcome)) builder.Replacement = (builder.LastApplied, reviewed);
+        return outcome;
+    }
+
+    private static RequestOutcome<TResult> Execute<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, TCommand command)
+    {
         try
         {
             (builder.State, var result) = stateMachine.Apply(builder.State, command, builder.Context);

@@ -60,6 +60,12 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     /// <summary>The last entry whose command the state machine has applied without an exception. It is not part of the state.</summary>
     internal LogIndex LastCommand { get; set; }
 
+    /// <summary>Gets the outcome of each command that is applied, and returns the one that a repeated request gets. It may throw.</summary>
+    internal Func<RequestOutcome<TResult>, RequestOutcome<TResult>>? ReviewOutcome { get; set; }
+
+    /// <summary>What <see cref="ReviewOutcome"/> has returned instead of the outcome of an entry. It is not part of the state.</summary>
+    internal (LogIndex Index, RequestOutcome<TResult>? Outcome) Replacement { get; set; }
+
     /// <summary>The command of the last timer that has fired. It is not part of the state.</summary>
     internal ReadOnlyMemory<byte> LastTimerCommand { get; set; }
 
@@ -91,6 +97,10 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
         if (LibraryLevel < KeyRules.LibraryLevel) Keys.RemoveExpired(ElapsedTime);
         else Keys.RemoveBefore(ElapsedTime - KeyRules.Retention);
     }
+
+    /// <summary>Returns what a session or a key keeps of the outcome of the entry that is being applied.</summary>
+    internal RequestOutcome<TResult> GetStored(RequestOutcome<TResult> outcome) =>
+        Replacement.Index == LastApplied ? Replacement.Outcome! : outcome.WithoutException();
 
     /// <summary>Opens a session. The index of the last entry becomes its id.</summary>
     internal void OpenSession(Payload.OpenSession request)

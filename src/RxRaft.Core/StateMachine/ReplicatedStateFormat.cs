@@ -9,6 +9,7 @@ namespace RxRaft.Protocol;
 /// <code>
 /// version, last applied index
 /// feature level, elapsed time, wall clock
+/// from version 11:   the version of the rest (9 or 10); then build, contract, schema, value, data and content of the digest (fixed)
 /// the idempotency keys
 /// number of sessions
 /// for each session:  id, last used index, lifetime, last used time (-1 if its lifetime has not begun),
@@ -28,6 +29,9 @@ internal static class ReplicatedStateFormat
     /// <summary>The version with <see cref="KeyStarts"/>, which only library level 2 creates.</summary>
     private const ulong VersionWithStarts = 10;
 
+    /// <summary>The version with a <see cref="SnapshotDigest"/>, which only library level 2 creates.</summary>
+    private const ulong VersionWithDigest = 11;
+
     private const ulong NoTime = ulong.MaxValue;
     private const ulong FingerprintFollows = 1UL << 63;
 
@@ -39,11 +43,18 @@ internal static class ReplicatedStateFormat
         Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null)
     {
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel, verifyResult);
-        WriteNumber(writer, replica.KeyedResults.Starts is null ? Version : VersionWithStarts);
+        var version = replica.KeyedResults.Starts is null ? Version : VersionWithStarts;
+        WriteNumber(writer, replica.Digest is null ? version : VersionWithDigest);
         WriteNumber(writer, replica.LastApplied.Value);
         WriteNumber(writer, (ulong)replica.FeatureLevel);
         WriteNumber(writer, (ulong)replica.ElapsedTime.Ticks);
         WriteNumber(writer, (ulong)replica.WallClock.UtcTicks);
+        if (replica.Digest is { } digest)
+        {
+            WriteNumber(writer, version);
+            WriteDigest(writer, digest);
+        }
+
         KeyedResultsFormat.Write(writer, outcomes, replica.KeyedResults);
 
         WriteNumber(writer, (ulong)replica.Sessions.ById.Count);
@@ -78,6 +89,13 @@ internal static class ReplicatedStateFormat
         var header = ReadHeader(ref bytes, out var version);
         stateMachine.RequireFeatureLevel(header.FeatureLevel);
 
+        SnapshotDigest? digest = null;
+        if (version == VersionWithDigest)
+        {
+            version = ReadNumber(ref bytes);
+            digest = ReadDigest(ref bytes);
+        }
+
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel);
         var keyed = KeyedResultsFormat.Read(outcomes, ref bytes, hasStarts: version == VersionWithStarts);
 
@@ -99,6 +117,7 @@ internal static class ReplicatedStateFormat
             ElapsedTime = header.ElapsedTime,
             WallClock = header.WallClock,
             KeyedResults = keyed,
+            Digest = digest,
         };
     }
 
@@ -108,14 +127,29 @@ internal static class ReplicatedStateFormat
     private static ApplyContext ReadHeader(ref SequenceReader<byte> bytes, out ulong version)
     {
         version = ReadNumber(ref bytes);
-        Require(version is Version or VersionWithStarts,
-            $"a snapshot has format {Version} or {VersionWithStarts}; this one has {version}, and needs another version of RxRaft");
+        Require(version is >= Version and <= VersionWithDigest,
+            $"a snapshot has format {Version} to {VersionWithDigest}; this one has {version}, and needs another version of RxRaft");
         var lastApplied = new LogIndex(ReadNumber(ref bytes));
         var level = (int)ReadNumber(ref bytes);
         var elapsed = new TimeSpan((long)ReadNumber(ref bytes));
         var wallClock = ReadNumber(ref bytes);
         Require(wallClock <= (ulong)DateTimeOffset.MaxValue.UtcTicks, "the wall clock of a snapshot is a date");
         return new(level, elapsed, lastApplied) { WallClock = new((long)wallClock, TimeSpan.Zero) };
+    }
+
+    private static void WriteDigest(IBufferWriter<byte> writer, SnapshotDigest digest)
+    {
+        var state = digest.State;
+        ReadOnlySpan<ulong> numbers = [digest.Build, state.Contract, state.Schema, state.Value, state.Data, state.Content];
+        foreach (var number in numbers) WriteFixed(writer, number);
+    }
+
+    private static SnapshotDigest ReadDigest(ref SequenceReader<byte> bytes)
+    {
+        var build = (uint)ReadFixed(ref bytes);
+        var (contract, schema) = (ReadFixed(ref bytes), ReadFixed(ref bytes));
+        var (value, data, content) = (ReadFixed(ref bytes), ReadFixed(ref bytes), ReadFixed(ref bytes));
+        return new(build, new(StateMachineLevel.Main, contract, schema, value, data) { Content = content });
     }
 
     private static void WriteStreams<TResult>(IBufferWriter<byte> writer, SessionTable<TResult> table)

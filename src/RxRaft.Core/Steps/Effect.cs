@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+
 namespace RxRaft.Protocol;
 
 /// <summary>An action that a node requests from its runtime.</summary>
@@ -23,7 +25,8 @@ public closed record Effect
     public bool DependsOnlyOnTerm => this is Send
     {
         Message: RaftMessage.AppendEntriesReply { Result: AppendResult.Received } or RaftMessage.TimeoutNow
-            or RaftMessage.ReadIndex or RaftMessage.ReadIndexReply or RaftMessage.ReadClock or RaftMessage.ReadClockReply,
+            or RaftMessage.ReadIndex or RaftMessage.ReadIndexReply or RaftMessage.ReadClock or RaftMessage.ReadClockReply
+            or RaftMessage.CompareResults or RaftMessage.CompareResultsReply,
     };
 
     /// <summary>
@@ -34,7 +37,7 @@ public closed record Effect
     /// §10.2.1: a leader may commit an entry before its own storage has it. <see cref="TakeSnapshot"/> is excluded: it must
     /// wait for the write that installs the previous snapshot.
     /// </remarks>
-    public bool DependsOnlyOnCommit => this is Apply or ServeReads;
+    public bool DependsOnlyOnCommit => this is Apply or ServeReads or ReadResults or ReleaseResults or DiscardResults or ExpectResults;
 
     /// <summary>
     /// Makes term, vote, snapshot and log durable in one atomic write. Later effects that depend on writes start only
@@ -126,7 +129,36 @@ public closed record Effect
     /// </summary>
     /// <param name="Entries">Consecutive entries, directly after those applied or restored before.</param>
     /// <remarks>§3.5. <see cref="Raft.Step"/> derives this effect from the commit index.</remarks>
-    public sealed record Apply(LogEntries Entries) : Effect;
+    public sealed record Apply(LogEntries Entries) : Effect
+    {
+        /// <summary>Whether the results wait for a quorum, because builds differ: see <see cref="Input.ResultsHeld"/>.</summary>
+        public bool HoldsResults { get; init; }
+    }
+
+    /// <summary>Looks up the node's own digests for the results of a peer. Completes with <see cref="Input.ResultsRead"/>.</summary>
+    /// <param name="Peer">The node that has asked. Its earlier request is dropped.</param>
+    /// <param name="Results">The peer's digests. The state machine waits until it has applied their entries.</param>
+    public sealed record ReadResults(NodeId Peer, IReadOnlyList<ResultDigest> Results) : Effect;
+
+    /// <summary>Reads the last stored digests of results. Completes with <see cref="Input.StoredResultsRead"/>, if there are any.</summary>
+    /// <param name="Peer">The node that will get them.</param>
+    /// <param name="Cluster">The cluster to which they must belong.</param>
+    /// <param name="LastIndex">The end of the node's log. After a crash, the digests may reach a little further.</param>
+    public sealed record ReadStoredResults(NodeId Peer, ClusterIdentity Cluster, LogIndex LastIndex) : Effect;
+
+    /// <summary>Lets the replay also compare the results that a peer has stored.</summary>
+    /// <param name="Build">The build that has computed them.</param>
+    /// <param name="Results">Their digests.</param>
+    public sealed record ExpectResults(uint Build, IReadOnlyList<ResultDigest> Results) : Effect;
+
+    /// <summary>Gives the results of the last <see cref="Input.ResultsHeld"/> to their clients, except for some.</summary>
+    /// <param name="Unconfirmed">The entries whose result too few voters know. Their clients try again.</param>
+    /// <param name="Contradicted">The entries with another result at a voter. Their clients wait for the comparison of states.</param>
+    public sealed record ReleaseResults(IReadOnlyList<LogIndex> Unconfirmed, IReadOnlyList<LogIndex> Contradicted) : Effect;
+
+    /// <summary>Tells the clients of contradicted results that their commands were applied, and that the results are lost.</summary>
+    /// <param name="LastIndex">Inclusive: the entry after which a quorum has the same state.</param>
+    public sealed record DiscardResults(LogIndex LastIndex) : Effect;
 
     /// <summary>
     /// Serves linearizable reads from the state machine. By then it has applied everything that was committed when the

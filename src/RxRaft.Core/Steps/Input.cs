@@ -1,3 +1,6 @@
+using System.Collections.Generic;
+using System.Text.Json.Serialization;
+
 namespace RxRaft.Protocol;
 
 /// <summary>An event that a node reacts to.</summary>
@@ -173,7 +176,12 @@ public closed record Input
     /// <summary>The state machine cannot apply its next entry or snapshot. It drops all work until a snapshot that it can read.</summary>
     /// <param name="LastApplied">Inclusive: the last applied index.</param>
     /// <param name="Problem">Names the entry or snapshot, and the cause.</param>
-    public sealed record ApplyStopped(LogIndex LastApplied, string Problem) : Input;
+    public sealed record ApplyStopped(LogIndex LastApplied, string Problem) : Input
+    {
+        /// <summary>Whether the replay or the snapshot gives other data or results than before the restart.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public bool IsContradicted { get; init; }
+    }
 
     /// <inheritdoc cref="Reason.CommandFailed"/>
     public sealed record CommandFailed(LogIndex Index, string Problem) : Input;
@@ -191,6 +199,25 @@ public closed record Input
         /// <summary>Whether a state uses something above its feature level. The digest is then compared, but not sent.</summary>
         public bool IsAboveLevel { get; init; }
     }
+
+    /// <summary>The state machine holds results for clients. It reports no others before an <see cref="Effect.ReleaseResults"/>.</summary>
+    /// <param name="Results">Their digests, in the order of the log. At least one.</param>
+    public sealed record ResultsHeld(IReadOnlyList<ResultDigest> Results) : Input;
+
+    /// <summary>The state machine has completed an <see cref="Effect.ReadResults"/>.</summary>
+    /// <param name="Peer">The node that has asked.</param>
+    /// <param name="OfPeer">The digests of that node.</param>
+    /// <param name="Own">The digests of this node for the same entries.</param>
+    public sealed record ResultsRead(NodeId Peer, IReadOnlyList<ResultDigest> OfPeer, IReadOnlyList<ResultDigest> Own) : Input;
+
+    /// <summary>The storage has completed an <see cref="Effect.ReadStoredResults"/>.</summary>
+    /// <param name="Peer">The node that will get the digests.</param>
+    /// <param name="Build">The build that has computed them.</param>
+    /// <param name="Results">The digests, in the order of the log. At least one.</param>
+    public sealed record StoredResultsRead(NodeId Peer, uint Build, IReadOnlyList<ResultDigest> Results) : Input;
+
+    /// <inheritdoc cref="Reason.ResultDiffers"/>
+    public sealed record ResultDiffers(string Problem) : Input;
 
     /// <summary>The state machine has computed a digest that the node must store for its next start.</summary>
     /// <param name="Digest">It replaces the stored one.</param>

@@ -47,9 +47,10 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
         if (persist.IsNone && restore is null && committed.IsEmpty) return this with { Effects = effects };
 
         var forwarded = State.ForwardedRequests.RemoveCommitted(committed);
+        var apply = committed.IsEmpty ? null : new Effect.Apply(committed) { HoldsResults = State.StateCheck.BuildsDiffer };
         return new(
             ReferenceEquals(forwarded, State.ForwardedRequests) ? State : State with { ForwardedRequests = forwarded },
-            SortByStage(effects, persist, restore, committed),
+            SortByStage(effects, persist, restore, apply),
             Reasons);
     }
 
@@ -69,15 +70,15 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
     }
 
     /// <summary>Sorts by <see cref="EffectStage"/>. Effects of the same stage keep their order.</summary>
-    private static Seq<Effect> SortByStage(Seq<Effect> effects, Option<Effect> persist, Effect? restore, LogEntries committed)
+    private static Seq<Effect> SortByStage(Seq<Effect> effects, Option<Effect> persist, Effect? restore, Effect? apply)
     {
-        var sorted = new Effect[effects.Count + (persist.IsSome ? 1 : 0) + (restore is null ? 0 : 1) + (committed.IsEmpty ? 0 : 1)];
+        var sorted = new Effect[effects.Count + (persist.IsSome ? 1 : 0) + (restore is null ? 0 : 1) + (apply is null ? 0 : 1)];
         var count = 0;
         AddStage(EffectStage.BeforePersist);
         if (persist.Case is Effect write) sorted[count++] = write;
         AddStage(EffectStage.AfterPersist);
         if (restore is not null) sorted[count++] = restore;
-        if (!committed.IsEmpty) sorted[count++] = new Effect.Apply(committed);
+        if (apply is not null) sorted[count++] = apply;
         AddStage(EffectStage.AfterApply);
         return sorted.AsSeq();
 
@@ -115,7 +116,7 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
     // Snapshot data is written before the Persist that installs the snapshot.
     private static EffectStage GetStage(Effect effect) =>
         effect.CanPrecedePersist || effect is Effect.WriteSnapshotChunk ? EffectStage.BeforePersist
-        : effect is Effect.ServeReads or Effect.TakeSnapshot or Effect.StopApplying ? EffectStage.AfterApply
+        : effect.DependsOnlyOnCommit || effect is Effect.TakeSnapshot or Effect.StopApplying ? EffectStage.AfterApply
         : EffectStage.AfterPersist;
 
     /// <remarks>A step calls this dozens of times. With a copy at each call, the rules take much longer to compile.</remarks>

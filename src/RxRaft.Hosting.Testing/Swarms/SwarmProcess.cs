@@ -47,7 +47,15 @@ public sealed class SwarmProcess
     /// <summary>
     /// Whether the process runs the next release of the application. To test an upgrade, check this in your registration.
     /// </summary>
-    public bool HasNextRelease { get; internal set; }
+    public bool HasNextRelease
+    {
+        get;
+        internal set
+        {
+            field = value;
+            if (IsNode) Cluster.SetRelease(Node, value ? 1UL : 0UL);
+        }
+    }
 
     /// <summary>How often the process has started, including the start whose services are being registered.</summary>
     public int StartCount { get; private set; }

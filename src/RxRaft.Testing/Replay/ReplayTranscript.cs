@@ -68,6 +68,10 @@ internal static class ReplayTranscript
         Input.SnapshotFailed(var problem) => $"{self}  snapshot failed: {problem}",
         Input.ApplyStopped stopped => $"{self}  stopped applying after {stopped.LastApplied}",
         Input.CommandFailed failed => $"{self}  command at {failed.Index} failed",
+        Input.ResultsHeld(var results) => $"{self}  holds the results up to {results[^1].Index} for a quorum",
+        Input.ResultsRead read => $"{self}  has the results up to {read.Own[^1].Index} for {read.Peer}",
+        Input.StoredResultsRead read => $"{self}  has stored results up to {read.Results[^1].Index} for {read.Peer}",
+        Input.ResultDiffers => $"{self}  has replayed a command with another result",
         Input.ResultsDropped dropped => $"{self}  dropped results of the snapshot at {dropped.Index}",
         Input.SnapshotTaken(var snapshot) =>
             TextFormat.Invariant($"{self}  snapshot through {snapshot.LastIncluded} is durable, {snapshot.Size} bytes"),

@@ -137,6 +137,7 @@ internal sealed class RunRecorder
             Input.StateMachineMeasured or Input.ObserverFailed or Input.ConnectionRefused or Input.ForeignPeerFound
                 or Input.LeaderWorkChanged or Input.UpgradeTried or Input.StateMachineRequested or Input.ReplayDigestComputed
                 or Input.StorageMeasured or Input.ProbeStorage or Input.DamageChanged or Input.ReachabilityChanged or Input.LinkBusy
+                or Input.ResultsHeld or Input.ResultsRead or Input.StoredResultsRead or Input.ResultDiffers
                 or Input.ResultsDropped or Input.WallClockChanged or Input.TimersDue or Input.AlarmChanged =>
                 Add(new ScheduleEvent.RuntimeReport(NextEventNumber, at, id, input)),
             Input.DiskSpaceChanged or Input.StateSizesChanged or Input.SnapshotChunkEnded =>

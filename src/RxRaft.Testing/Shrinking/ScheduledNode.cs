@@ -112,7 +112,7 @@ internal sealed class ScheduledNode(
             id, start.ListedMembers, start.Protocol, PersistentState,
             NodeDeployment.FindPredictedStartId(PersistentState) ?? start.Info.StartId,
             maxLibraryLevel: Math.Max(start.Info.LibraryLevel, PersistentState.Log.Configuration.Metadata.LibraryLevel),
-            stateMachines: start.Info.StateMachines);
+            stateMachines: start.Info.StateMachines, build: start.Info.Build);
         boot = WallClocks.OnStart(boot, start.WallClockStart);
         var messages = Observable.Never<Seq<Input.Receive>>();
         queue = new(scheduler) { ExpectsMore = () => isBatchOpen };

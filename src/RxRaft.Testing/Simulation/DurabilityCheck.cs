@@ -29,7 +29,8 @@ internal static class DurabilityCheck
         RaftMessage.RequestVoteReply or RaftMessage.AppendEntriesReply or RaftMessage.AppendEntries
             or RaftMessage.InstallSnapshot or RaftMessage.InstallSnapshotReply or RaftMessage.TimeoutNow or RaftMessage.ReportDigest
             or RaftMessage.ReadIndex or RaftMessage.ReadIndexReply or RaftMessage.Forward or RaftMessage.ForwardReply
-            or RaftMessage.ReadClock or RaftMessage.ReadClockReply =>
+            or RaftMessage.ReadClock or RaftMessage.ReadClockReply or RaftMessage.CompareResults or RaftMessage.CompareResultsReply
+            or RaftMessage.ShareResults =>
             durable.CurrentTerm >= message.Term,
         RaftMessage.Discover or RaftMessage.DiscoverReply or RaftMessage.SenderRejected =>
             durable.Metadata?.Info.StartId == message.Sender.StartId,

@@ -16,6 +16,9 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
 
     public int MaxLibraryLevel { get; set; } = ClusterMetadata.MaxLibraryLevel;
 
+    /// <inheritdoc cref="SimulationHooks.Release"/>
+    public ulong Release { get; set; }
+
     /// <summary>How often the node's storage has been replaced.</summary>
     public ulong StorageReplacements { get; set; }
 
@@ -58,6 +61,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
             HoldUpgrades = Protocol.HoldUpgrades,
             ServesLeaseReads = Protocol.UseLeaseReads,
             LeaderPriority = Protocol.LeaderPriority,
+            Build = BuildHash.Compute(options.StateMachines, includesCode: false, Release),
         };
     }
 }

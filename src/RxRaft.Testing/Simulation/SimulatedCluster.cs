@@ -165,6 +165,9 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <summary>Undoes <see cref="Upgrade"/>, from the node's next start on.</summary>
     internal void Downgrade(NodeId node) => nodesById[node].Deployment.MaxLibraryLevel = ClusterMetadata.MaxLibraryLevel;
 
+    /// <summary>From its next start, a node has the build of this release, even if its state machines look the same.</summary>
+    internal void SetRelease(NodeId node, ulong release) => nodesById[node].Deployment.Release = release;
+
     /// <summary>
     /// Clears the storage of a node that is not running. From then on the node starts without an initial configuration, and
     /// waits until it is added to the cluster: the correct procedure for a node that has lost its storage.

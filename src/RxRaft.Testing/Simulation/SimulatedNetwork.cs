@@ -188,7 +188,8 @@ public sealed class SimulatedNetwork
     {
         var isRequest = message is RaftMessage.PreVote or RaftMessage.RequestVote or RaftMessage.AppendEntries
             or RaftMessage.InstallSnapshot or RaftMessage.TimeoutNow or RaftMessage.ReadIndex or RaftMessage.Forward
-            or RaftMessage.Discover or RaftMessage.ReadClock or RaftMessage.ReportDigest;
+            or RaftMessage.Discover or RaftMessage.ReadClock or RaftMessage.ReportDigest or RaftMessage.CompareResults
+            or RaftMessage.ShareResults;
         Traffic = Traffic with
         {
             RpcCount = Traffic.RpcCount + (isRequest ? 1 : 0),

@@ -129,6 +129,7 @@ internal sealed class SimulatedNode
         {
             StartId          = Deployment.GetStartId(Storage.DurableState),
             MaxLibraryLevel  = Deployment.MaxLibraryLevel,
+            Release          = Deployment.Release,
             Threads          = CreateThreads,
             GetClockOffset   = () => unrecordedTime + cluster.Skips.SkippedTime - skippedBefore,
             WallClock        = GetWallClock,

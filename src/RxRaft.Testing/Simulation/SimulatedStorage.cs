@@ -12,6 +12,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     private Option<Effect.Persist> pendingWrite;
     private Option<(bool IsWriteCompleted, Action Crash)> pendingCrash;
     private InMemorySnapshots snapshotStore = InMemorySnapshots.Empty;
+    private InMemoryDigests digests = new();
     private bool isIncomingDropped;
     private Snapshot? damagedSnapshot;
     private DateTimeOffset writeStart;
@@ -60,6 +61,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     {
         DurableState  = recovered;
         snapshotStore = new InMemorySnapshots(new StoredSnapshot(recovered.Log.Snapshot, snapshot), None, None);
+        digests       = new();
         IsLogDamaged  = false;
         RemoveSnapshotDamage();
     }
@@ -137,6 +139,10 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
         CheckFiles();
         return new SnapshotStream(snapshot.Size, (_, _) => throw CreateCorruptionException());
     }
+
+    public void WriteDigests(long offset, ReadOnlySpan<byte> bytes) => digests.Write(offset, bytes);
+
+    public int ReadDigests(long offset, Span<byte> destination) => digests.Read(offset, destination);
 
     /// <summary>Lets the current or next write end in a crash.</summary>
     /// <param name="completed">Whether the write is durable after the crash, or lost.</param>

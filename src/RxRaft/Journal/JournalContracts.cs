@@ -61,6 +61,10 @@ namespace RxRaft.Recording;
 [JsonSerializable(typeof(Input.ResultsDropped))]
 [JsonSerializable(typeof(Input.DigestComputed))]
 [JsonSerializable(typeof(Input.ReplayDigestComputed))]
+[JsonSerializable(typeof(Input.ResultsHeld))]
+[JsonSerializable(typeof(Input.ResultsRead))]
+[JsonSerializable(typeof(Input.StoredResultsRead))]
+[JsonSerializable(typeof(Input.ResultDiffers))]
 [JsonSerializable(typeof(Input.SnapshotTaken))]
 [JsonSerializable(typeof(Input.SnapshotFailed))]
 internal sealed partial class JournalContracts : JsonSerializerContext;

@@ -18,6 +18,9 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
 
     public StateMachineProgress Progress { get; } = new();
 
+    public ReplicaChecks Checks => field ??= new(
+        () => runtime.View.State, runtime.Options.Storage, runtime.Clients.Pending, Progress, runtime.Options.Time, runtime.Report);
+
     public TimerAlarm TimerAlarm { get; } = new(runtime.Report);
 
     public StateMemory Memory { get; } =
@@ -79,16 +82,10 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
         var threads = runtime.Threads;
         var replica = new Replica(runtime.Clients.Pending, [.. appliers]);
         var dryRuns = new UpgradeDryRuns(threads.LeaderWork, threads.Timers, runtime.Report);
-        var recorder = appliers is [] ? null : runtime.AttachDigestRecorder(replica);
+        var surveyor = new StateSurveyor(replica, threads.StateMachine, threads.Snapshots, runtime.Report, Checks.ChecksReplay);
         var worker = new StateMachineWorker(
             replica, runtime.Options.Storage, runtime.Clients.Pending, threads.StateMachine, threads.Snapshots, runtime.Options.Protocol,
-            Progress, dryRuns)
-        {
-            Recorder = recorder,
-            ReplayCheck = recorder is not null && runtime.View.State.Identity.Stored.ReplayDigest is { } digest
-                ? new(replica, digest, Progress)
-                : null,
-        };
-        runtime.Start(worker, appliers is [] ? null : new(Progress));
+            Progress, dryRuns, Checks, surveyor);
+        runtime.Start(worker, surveyor, appliers is [] ? null : new(Progress));
     }
 }

@@ -259,7 +259,7 @@ public sealed class RaftNode : IRaftNode, IAsyncDisposable
     /// commands or writes a snapshot. The transport and storage can then be used again: the node can restart on its storage.
     /// </summary>
     /// <remarks>
-    /// Outside virtual time, the node gets up to 1 s to store a last digest for <see cref="ProtocolOptions.CheckReplay"/>.
+    /// Last of all, it stores a digest for <see cref="ProtocolOptions.CheckReplay"/>, which takes about as long as writing the state.
     /// The observer of <see cref="WhileLeader"/> is part of the leader's work. This method does not wait for other observers, for work that
     /// disposes its own node, for callers' code after an <c>await</c>, or for a step on a scheduler that was given in the options.
     /// Observers of the node's steps must not block until this completes: that is a deadlock. If RxRaft.Hosting started the node, this

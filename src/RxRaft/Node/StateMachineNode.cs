@@ -61,7 +61,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         Queries = new(Id, definition);
         Feed = new(
             definition, Runtime.View, Runtime.Clients.Internal, Runtime.Threads.Timers, Runtime.Threads.Observers, CreateFilterChecks(),
-            isUntrusted: () => progress.IsStateUntrusted);
+            isUntrusted: () => IsUntrusted);
         Runtime.Observers.EndWithNode(Feed.OnStopped);
         LiveQueries = StartLiveQueries();
         Client = new(new NodeChannel<TState>(this, CreateChannel(Runtime.Clients)));
@@ -99,7 +99,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
 
     /// <summary>The latest state that clients may get; null before the first entry, and while it is unchecked or wrong.</summary>
     public (LogIndex Index, TState State)? TrustedState =>
-        LatestState is { Index.Value: > 0 } latest && !progress.IsStateUntrusted ? latest : null;
+        LatestState is { Index.Value: > 0 } latest && !IsUntrusted ? latest : null;
 
     /// <summary>The latest state at once, and later ones, whether or not the node is current. For the outbox.</summary>
     public IObservable<(LogIndex Index, TState State)> LocalStates => Runtime.Observers.Guard(Feed.States);
@@ -109,6 +109,8 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
 
     /// <inheritdoc cref="StateMachineProgress.ElapsedTime"/>
     public TimeSpan ElapsedTime => progress.ElapsedTime;
+
+    private bool IsUntrusted => progress.IsStateUntrusted || State.StateCheck.WithholdsAnswers;
 
     /// <summary>Reads the state linearizably, and waits while there is no leader (§6.4).</summary>
     /// <param name="read">Runs on the thread that applies commands, so it must be quick. The caller gets its exceptions.</param>
@@ -144,7 +146,8 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         var (options, threads, finding) = (Runtime.Options, Runtime.Threads, new StrongBox<string?>());
         return new(
             options.Simulation.Decorator?.Decorate(Id, Definition) ?? AddChecks(finding), Runtime.Clients.Pending, states, progress,
-            threads.StateMachine, Feed, new(options.Protocol.Limits.IdempotencyLimit, machines.KeyRoom, KeyLimit), MachineName)
+            threads.StateMachine, Feed, new(options.Protocol.Limits.IdempotencyLimit, machines.KeyRoom, KeyLimit), machines.Checks,
+            MachineName)
         {
             MaxVerifiedBytes = options.Protocol.Snapshots.MaxVerifiedBytes,
             DryRunMachine = AddChecks(finding: new()),

@@ -49,6 +49,12 @@ internal sealed class PendingRequests(IContinuationRunner continuations, SharedC
         return true;
     }
 
+    /// <summary>Whether a request waits for its answer.</summary>
+    public bool Contains(RequestId request)
+    {
+        lock (gate) return table.ContainsKey(request);
+    }
+
     /// <summary>Whether this attempt of a request waits for its answer.</summary>
     public bool Contains(IPendingRequest attempt)
     {

@@ -33,6 +33,7 @@ public sealed class FileStorage : IStorage, IDisposable
     private static readonly TimeSpan SpacePollInterval = TimeSpan.FromSeconds(1);
 
     private readonly StorageEngine engine;
+    private readonly DigestFile digests;
     private readonly TimeSpan checkInterval;
     private readonly BatchWorker<StorageWorkItem> worker;
     private readonly BatchWorker<Action> backgroundWorker;
@@ -58,6 +59,7 @@ public sealed class FileStorage : IStorage, IDisposable
         }
 
         engine.OnProblem = problems.OnNext;
+        digests = new(files);
         checkInterval = options.CheckInterval;
         worker = new($"raft storage {self}", engine.ProcessBatch);
         (Owner, RecoveryReport, recoveredState) = (self, engine.RecoveryReport, engine.RecoveredState);
@@ -147,6 +149,14 @@ public sealed class FileStorage : IStorage, IDisposable
     [Experimental("RXRAFT001")]
     public Option<Stream> OpenSnapshot(Snapshot snapshot) => RunWhileOpen(() => engine.OpenSnapshot(snapshot));
 
+    /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
+    public void WriteDigests(long offset, ReadOnlySpan<byte> bytes) => digests.Write(offset, bytes);
+
+    /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
+    public int ReadDigests(long offset, Span<byte> destination) => digests.Read(offset, destination);
+
     /// <summary>Completes the requested writes, closes all files and unlocks the directory.</summary>
     public void Dispose()
     {
@@ -154,6 +164,7 @@ public sealed class FileStorage : IStorage, IDisposable
 
         worker.Dispose();
         backgroundWorker.Dispose();
+        digests.Dispose();
         usageLock.EnterWriteLock();         // waits until no snapshot is being saved or read
         engine.Dispose();
         usageLock.ExitWriteLock();

@@ -105,4 +105,22 @@ public interface IStorage
     /// </returns>
     [Experimental("RXRAFT001")]
     Option<Stream> OpenSnapshot(Snapshot snapshot);
+
+    /// <summary>Writes into an area of up to 13 MB for the digests of results. By default they are not kept.</summary>
+    /// <param name="offset">Where the bytes begin in that area. Bytes that were never written are 0.</param>
+    /// <param name="bytes">The bytes.</param>
+    /// <remarks>
+    /// Called before results are given to clients, so it must be quick. The bytes should survive the process, but need no fsync: each
+    /// digest has its own checksum. A write that fails costs only its digests, and must not throw. Without the digests, a changed rule is
+    /// not noticed for the last commands before a restart.
+    /// </remarks>
+    [Experimental("RXRAFT001")]
+    void WriteDigests(long offset, ReadOnlySpan<byte> bytes) { }
+
+    /// <summary>Reads from the area of <see cref="WriteDigests"/>. Both methods may run at any time.</summary>
+    /// <param name="offset">Where the bytes begin in that area.</param>
+    /// <param name="destination">Receives them.</param>
+    /// <returns>The number of bytes, which is smaller at the end of what was written.</returns>
+    [Experimental("RXRAFT001")]
+    int ReadDigests(long offset, Span<byte> destination) => 0;
 }

@@ -13,6 +13,7 @@ namespace RxRaft;
 public sealed class InMemoryStorage : IStorage
 {
     private readonly Lock gate = new();
+    private readonly InMemoryDigests digests = new();
     private (PersistentState State, InMemorySnapshots Snapshots) durable = (PersistentState.Empty, InMemorySnapshots.Empty);
     private Option<NodeId> owner;
 
@@ -46,6 +47,14 @@ public sealed class InMemoryStorage : IStorage
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
     public Option<Stream> OpenSnapshot(Snapshot snapshot) => Durable.Snapshots.Open(snapshot);
+
+    /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
+    public void WriteDigests(long offset, ReadOnlySpan<byte> bytes) => digests.Write(offset, bytes);
+
+    /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
+    public int ReadDigests(long offset, Span<byte> destination) => digests.Read(offset, destination);
 
     /// <summary>Records the node that uses this storage.</summary>
     internal void SetOwner(NodeId node) => owner = node;

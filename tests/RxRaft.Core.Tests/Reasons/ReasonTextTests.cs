@@ -32,6 +32,7 @@ public class ReasonTextTests
         { new FeatureLevelRaised("locks", 2), "The state machine 'locks' is active at feature level 2" },
         { new AddressRecorded(S2, "kv-1.kv:7000"), "The address of S2 is now kv-1.kv:7000" },
         { new CommandFailed(new(7), "it threw"), "Command at #7 failed and changed nothing: it threw" },
+        { new ResultDiffers("It differs"), "It differs. A changed result needs a new feature level, and must not depend on the process" },
         { new ResultsDropped(new(7), "NaN"), "Results in the snapshot at #7 were dropped, so a repeated request may get none: NaN" },
         {
             new TimeoutsChanged(new(Ms(2), Ms(3), Ms(1), 0.1), new(Ms(4), Ms(6), Ms(1), 0.1)),

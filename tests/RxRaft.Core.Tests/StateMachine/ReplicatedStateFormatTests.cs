@@ -52,16 +52,27 @@ public class ReplicatedStateFormatTests
         Assert.Throws<InvariantViolationException>(() => Read([.. bytes, 0]));
     }
 
+    [Fact]
+    public void Snapshot_keeps_its_digest_beside_the_same_state()
+    {
+        var digest = new SnapshotDigest(Build: 7, new(StateMachineLevel.Main, Contract: 1, Schema: 2, Value: 3, Data: 4) { Content = 5 });
+
+        var read = Read(Serialize(Sample with { Digest = digest }));
+
+        Assert.Equal(digest, read.Digest);
+        Assert.Equal(Serialize(Sample), Serialize(read with { Digest = null }));
+    }
+
     [Theory]
     [InlineData(8)]
-    [InlineData(11)]
+    [InlineData(12)]
     public void Snapshot_of_another_version_is_rejected(byte version)
     {
         var bytes = Serialize(Sample);
         bytes[0] = version;
 
         Assert.Equal(
-            $"a snapshot has format 9 or 10; this one has {version}, and needs another version of RxRaft",
+            $"a snapshot has format 9 to 11; this one has {version}, and needs another version of RxRaft",
             Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
     }
 

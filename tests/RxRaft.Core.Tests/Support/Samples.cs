@@ -28,11 +28,16 @@ internal static class Samples
         new ReadClock(T(term), MonotonicTime.Zero),
         new ReadClockReply(T(term), MonotonicTime.Zero, WallClock: 1),
         new ReportDigest(T(term), new(default, [])),
+        new CompareResults(T(term), LogPosition.Zero, Results),
+        new CompareResultsReply(T(term), Results),
+        new ShareResults(T(term), Build: 7, Results),
         new ReadIndex(T(term), R(1)),
         new ReadIndexReply(T(term), R(1), LogIndex.Zero),
         new Forward(T(term), Seq1(Proposal(7))),
         new ForwardReply(T(term), Proposal(7).Request, new RequestOutcome.Busy("")),
     ];
+
+    private static ResultDigest[] Results => [new(new(1), 7)];
 
     public static readonly AppendResult[] AppendResults =
     [
@@ -84,6 +89,10 @@ internal static class Samples
         new Input.SnapshotTaken(Snapshot) { At = node.Now },
         new Input.SnapshotFailed("no space") { At = node.Now },
         new Input.ResultsDropped(node.CommitIndex, "a problem") { At = node.Now },
+        new Input.ResultsHeld(Results) { At = node.Now },
+        new Input.ResultsRead(S2, Results, Results) { At = node.Now },
+        new Input.StoredResultsRead(S2, Build: 7, Results) { At = node.Now },
+        new Input.ResultDiffers("a problem") { At = node.Now },
         new Input.CommandFailed(node.CommitIndex, "a problem") { At = node.Now },
         new Input.ApplyStopped(node.CommitIndex, "a problem") { At = node.Now },
     ];

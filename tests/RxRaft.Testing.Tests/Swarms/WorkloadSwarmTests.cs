@@ -64,7 +64,7 @@ public sealed class WorkloadSwarmTests
     }
 
     private static IEnumerable<ulong> FindSeeds(Func<SwarmPlan, bool> condition) =>
-        Enumerable.Range(1, 200).Select(seed => (ulong)seed).Where(seed => condition(SwarmPlan.FromSeed(seed)));
+        Enumerable.Range(1, 600).Select(seed => (ulong)seed).Where(seed => condition(SwarmPlan.FromSeed(seed)));
 
     /// <summary>A correct store whose comparison always finds a difference, except in the initial state.</summary>
     private sealed class NeverEqualStateMachine() : StateMachineWrapper<StringMap>(KeyValueStateMachine.Instance)

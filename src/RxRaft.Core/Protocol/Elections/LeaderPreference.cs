@@ -2,7 +2,7 @@ using static RxRaft.Protocol.Role;
 
 namespace RxRaft.Protocol;
 
-/// <summary>Transfers leadership to a voter with a higher <see cref="ProtocolOptions.LeaderPriority"/>.</summary>
+/// <summary>Transfers leadership to a voter with a higher <see cref="ProtocolOptions.LeaderPriority"/>, or the majority's build.</summary>
 /// <remarks>
 /// §3.10: some servers are more suitable to lead than others. Elections ignore priorities, so these cannot
 /// delay a failover, and safety depends on none of this. Priorities only rise from one such transfer to the next, so there is no cycle.
@@ -26,8 +26,11 @@ internal static class LeaderPreference
         if (!mayTransfer || !HasPreferredFollower(state, leader)) return RaiseAlarmIfDue(state);
         if (SelectTarget(state, leader).Case is not NodeId target) return RaiseAlarmIfDue(state);
 
+        Reason reason = HasMinorityBuild(state, leader, state.Self)
+            ? new Reason.LeaderImpaired(state.Self, target, "the majority of the voters runs another build")
+            : new Reason.PreferredLeaderFound(state.Self, state.Options.LeaderPriority, target, GetPriority(state, target));
         return (state with { Preference = state.Preference with { Target = target } })
-            .WithReason(new Reason.PreferredLeaderFound(state.Self, state.Options.LeaderPriority, target, GetPriority(state, target)))
+            .WithReason(reason)
             .Then(LeadershipTransfer.StartAutomaticTransfer, target);
     }
 
@@ -66,11 +69,27 @@ internal static class LeaderPreference
     public static int GetPriority(NodeState state, NodeId node) =>
         state.FindInfo(node).Match(info => info.LeaderPriority, () => ProtocolOptions.Default.LeaderPriority);
 
+    /// <summary>Returns the priority of a node, or 0 if a quorum runs another build. Timers and the outbox follow the leader.</summary>
+    public static int GetRank(NodeState state, Leader leader, NodeId node) =>
+        HasMinorityBuild(state, leader, node) ? 0 : GetPriority(state, node);
+
+    /// <remarks>Only voters that answer count. Two leaders could disagree about another one, and hand back and forth.</remarks>
+    private static bool HasMinorityBuild(NodeState state, Leader leader, NodeId node)
+    {
+        return state.StateCheck.BuildsDiffer && state.Configuration.MemberSet.Exists(member =>
+            ResultChecks.FindBuild(state, member) is not (null or 0) and var build && build != ResultChecks.FindBuild(state, node)
+            && state.Configuration.GetQuorumValue(voter => Answers(voter) && ResultChecks.FindBuild(state, voter) == build));
+
+        bool Answers(NodeId voter) => voter == state.Self
+            || (Availability.IsAvailable(state, voter) && leader.Followers.Find(voter).Exists(known => known.MatchIndex != LogIndex.Zero));
+    }
+
     /// <remarks>Usually all priorities are equal. Then this saves the search for a target with each heartbeat.</remarks>
     private static bool HasPreferredFollower(NodeState state, Leader leader)
     {
+        var own = GetRank(state, leader, state.Self);
         foreach (var (node, _) in leader.Followers)
-            if (GetPriority(state, node) > state.Options.LeaderPriority) return true;
+            if (GetRank(state, leader, node) > own) return true;
         return false;
     }
 
@@ -78,9 +97,9 @@ internal static class LeaderPreference
     {
         if (!SpaceShortage.HasQuorumWithReserve(state, leader)) return None;
 
-        var priority = state.Options.LeaderPriority;
+        var priority = GetRank(state, leader, state.Self);
         return leader.Health
-            .Filter((node, _) => GetPriority(state, node) > priority && CanTakeOver(state, leader, node))
+            .Filter((node, _) => GetRank(state, leader, node) > priority && CanTakeOver(state, leader, node))
             .Filter((node, _) => priority == 0 || HasProvedItself(state, leader, node))
             .Fold(Option<NodeId>.None, (best, node, _) => best.Exists(other => Rank(other).CompareTo(Rank(node)) >= 0) ? best : node);
 

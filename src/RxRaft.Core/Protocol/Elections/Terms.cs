@@ -50,6 +50,9 @@ internal static class Terms
             RaftMessage.ReadIndex request => LinearizableReads.OnReadIndex(state, from, request),
             RaftMessage.Forward request => Proposals.OnForward(state, from, request),
             RaftMessage.ReportDigest report => StateChecks.OnDigest(state, from, report.Digest),
+            RaftMessage.CompareResults request => ResultChecks.OnCompareResults(state, from, request),
+            RaftMessage.CompareResultsReply reply => ResultChecks.OnCompareResultsReply(state, from, reply),
+            RaftMessage.ShareResults shared => ResultChecks.OnShareResults(state, shared),
 
             RaftMessage.PreVoteReply or RaftMessage.RequestVoteReply or RaftMessage.AppendEntriesReply
                 or RaftMessage.InstallSnapshotReply or RaftMessage.TimeoutNow

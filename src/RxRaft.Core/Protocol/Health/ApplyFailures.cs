@@ -14,11 +14,20 @@ internal static class ApplyFailures
         var snapshot = state.Compaction.SnapshotInProgress.Filter(position => position.Index <= stopped.LastApplied);
         var applied = Compaction.RecordApplied(state, stopped.LastApplied);
         return (applied with { Compaction = state.Compaction with { SnapshotInProgress = snapshot } })
-            .RaiseAlarm(AlarmKind.ApplyStopped, $"{state.Self} has stopped applying, but still votes and replicates: {stopped.Problem}");
+            .RaiseAlarm(AlarmKind.ApplyStopped, $"{state.Self} has stopped applying, but still votes and replicates: {stopped.Problem}")
+            .Then(ResultChecks.OnApplyStopped, stopped);
     }
+
+    /// <summary>Whether the state machine has stopped, or its state may be wrong.</summary>
+    public static bool GivesNoAnswers(NodeState state) => state.HasAlarm(AlarmKind.ApplyStopped) || state.StateCheck.WithholdsAnswers;
 
     /// <summary>Rejects local requests, because only the state machine could complete them.</summary>
     /// <remarks>The reason is not the alarm's message, which quotes the command of another client.</remarks>
-    public static Transition Reject(NodeState state, Seq<RequestId> requests) => state.Answer(requests, new RequestOutcome.Rejected(
-        RejectionCause.ApplyStopped, $"{state.Self} has stopped applying, and its log says why; use another node"));
+    public static Transition Reject(NodeState state, Seq<RequestId> requests)
+    {
+        var reason = state.HasAlarm(AlarmKind.ApplyStopped) ? $"{state.Self} has stopped applying, and its log says why; use another node"
+            : state.StateCheck.HasNoMajority ? $"no majority of the voters has the same state, and the log of {state.Self} says what to do"
+            : $"too many voters with the build of {state.Self} have stopped applying, and their logs say why";
+        return state.Answer(requests, new RequestOutcome.Rejected(RejectionCause.ApplyStopped, reason));
+    }
 }

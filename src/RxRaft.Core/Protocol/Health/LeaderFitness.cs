@@ -127,7 +127,7 @@ internal static class LeaderFitness
 
         // A leader that still completes commands does not hand over to a voter that would soon hand back.
         var wouldStay =
-            !follower.HasStuckWork && LeaderPreference.GetPriority(state, node) > 0 && !SlowStorage.IsFarSlower(state, leader, node);
+            !follower.HasStuckWork && LeaderPreference.GetRank(state, leader, node) > 0 && !SlowStorage.IsFarSlower(state, leader, node);
         return impairment switch
         {
             Impairment.None => false,

@@ -11,7 +11,7 @@ internal static class Discovery
 {
     /// <summary>Begins the search. A restarted member contacts the others once, so that they remember this start.</summary>
     public static Transition OnStart(NodeState state) =>
-        state.Identity.Info.StartCount > 1 ? AnnounceRestart(state).Then(ContinueSearch) : ContinueSearch(state);
+        state.Identity.Info.StartCount > 1 ? Announce(state).Then(ContinueSearch) : ContinueSearch(state);
 
     /// <summary>Continues the search at its deadline, and when the node's place in the cluster may have changed.</summary>
     public static Transition ContinueIfDue(NodeState state, NodeState before) =>
@@ -45,8 +45,8 @@ internal static class Discovery
             ? Identification.Reject(state, node, sender, SenderRejectionCause.Removed)
             : state.ToTransition();
 
-    /// <summary>Contacts the other members without asking to join.</summary>
-    private static Transition AnnounceRestart(NodeState state) => state.SendToAll(
+    /// <summary>Tells the other members the node's <see cref="NodeInfo"/>, without asking to join.</summary>
+    public static Transition Announce(NodeState state) => state.SendToAll(
         toSeq(state.Configuration.MemberSet.Remove(state.Self)),
         new Discover(state.CurrentTerm, state.IsBlank, ClusterConfiguration.Empty, []));
 

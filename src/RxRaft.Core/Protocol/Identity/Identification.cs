@@ -132,7 +132,7 @@ internal static class Identification
         + $"{LibraryLevels.Describe(state.Identity.Info)}. Upgrade RxRaft at {state.Self}, and keep its data directory";
 
     private static bool CountsInQuorum(RaftMessage message) =>
-        message is PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply;
+        message is PreVoteReply or RequestVoteReply or AppendEntriesReply or InstallSnapshotReply or CompareResultsReply;
 
     private static Transition Accept(
         NodeState state, NodeId from, RaftMessage message, Func<NodeState, NodeId, RaftMessage, Transition> handle)

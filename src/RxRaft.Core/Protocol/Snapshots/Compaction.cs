@@ -164,7 +164,7 @@ internal static class Compaction
     /// <remarks>No other snapshot may be in progress.</remarks>
     public static Transition StartSnapshot(NodeState state)
     {
-        if (ReplayDigests.IsCheckPending(state) || state.StateCheck.IsOutvoted) return state.ToTransition();
+        if (StateChecks.IsReplayPending(state) || state.StateCheck.IsOutvoted) return state.ToTransition();
 
         // The state machine's queue already contains all entries up to the commit index. So the snapshot includes them.
         var lastIncluded = state.Log.PositionAt(state.CommitIndex);

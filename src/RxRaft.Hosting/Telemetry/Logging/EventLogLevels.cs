@@ -21,7 +21,7 @@ internal static class EventLogLevels
         Reason.ClusterBootstrapped or Reason.LibraryLevelRaised or Reason.TimeoutsChanged => LogLevel.Information,
         Reason.AddressRecorded => LogLevel.Information,
         Reason.FeatureLevelRaised => LogLevel.Information,
-        Reason.CommandFailed or Reason.ResultsDropped => LogLevel.Warning,
+        Reason.CommandFailed or Reason.ResultsDropped or Reason.ResultDiffers => LogLevel.Warning,
 
         Reason.SettingsWarning or Reason.FollowerExcluded or Reason.TransferAborted => LogLevel.Warning,
 

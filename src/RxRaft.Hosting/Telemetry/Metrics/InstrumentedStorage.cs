@@ -52,6 +52,12 @@ internal sealed class InstrumentedStorage(IStorage storage, Histogram<double> du
     /// <inheritdoc/>
     public Option<Stream> OpenSnapshot(Snapshot snapshot) => storage.OpenSnapshot(snapshot);
 
+    /// <inheritdoc/>
+    public void WriteDigests(long offset, ReadOnlySpan<byte> bytes) => storage.WriteDigests(offset, bytes);
+
+    /// <inheritdoc/>
+    public int ReadDigests(long offset, Span<byte> destination) => storage.ReadDigests(offset, destination);
+
     private IObservable<Unit> MeasureWrite(IObservable<Unit> write) => Observable.Defer(() =>
     {
         Interlocked.Exchange(ref writeStartedAt, time.GetTimestamp());

@@ -14,7 +14,7 @@ internal static class ControlMessageReader
     /// <exception cref="InvalidProtocolBufferException">The bytes are not a valid protobuf message.</exception>
     public static RaftMessage? Read(Kind kind, in ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)
     {
-        if (kind is >= Kind.PreVote and <= Kind.ReadClockReply and not Kind.InstallSnapshot)
+        if (kind is >= Kind.PreVote and <= Kind.ShareResults and not Kind.InstallSnapshot)
             RequireNoAttachment(kind, attachment);
 
         return kind switch
@@ -30,6 +30,9 @@ internal static class ControlMessageReader
             Kind.InstallSnapshotReply => FromProto(Proto.InstallSnapshotReply.Parser.ParseFrom(message)),
             Kind.TimeoutNow => FromProto(Proto.TimeoutNow.Parser.ParseFrom(message)),
             Kind.ReportDigest => FromProto(Proto.ReportDigest.Parser.ParseFrom(message)),
+            Kind.CompareResults => FromProto(Proto.CompareResults.Parser.ParseFrom(message)),
+            Kind.CompareResultsReply => FromProto(Proto.CompareResultsReply.Parser.ParseFrom(message)),
+            Kind.ShareResults => FromProto(Proto.ShareResults.Parser.ParseFrom(message)),
             Kind.ReadClock => FromProto(Proto.ReadClock.Parser.ParseFrom(message)),
             Kind.ReadClockReply => FromProto(Proto.ReadClockReply.Parser.ParseFrom(message)),
             Kind.ReadIndex => FromProto(Proto.ReadIndex.Parser.ParseFrom(message)),
@@ -114,6 +117,15 @@ internal static class ControlMessageReader
 
     private static RaftMessage.TimeoutNow FromProto(Proto.TimeoutNow proto) =>
         new(new(proto.Term), new(proto.Round)) { Leases = ReadLeases(proto.Leases), IsAutomatic = proto.IsAutomatic };
+
+    private static RaftMessage.CompareResults FromProto(Proto.CompareResults proto) =>
+        new(new(proto.Term), ReadPosition(proto.Committed), ResultDigestEncoding.FromProto(proto.Results));
+
+    private static RaftMessage.CompareResultsReply FromProto(Proto.CompareResultsReply proto) =>
+        new(new(proto.Term), ResultDigestEncoding.FromProto(proto.Results));
+
+    private static RaftMessage.ShareResults FromProto(Proto.ShareResults proto) =>
+        new(new(proto.Term), proto.Build, ResultDigestEncoding.FromProto(proto.Results));
 
     private static RaftMessage.ReportDigest FromProto(Proto.ReportDigest proto) =>
         new(new(proto.Term), MetadataEncoding.FromProto(proto.Digest));

@@ -23,6 +23,9 @@ internal static class ControlMessageWriter
         RaftMessage.InstallSnapshotReply => Kind.InstallSnapshotReply,
         RaftMessage.TimeoutNow => Kind.TimeoutNow,
         RaftMessage.ReportDigest => Kind.ReportDigest,
+        RaftMessage.CompareResults => Kind.CompareResults,
+        RaftMessage.CompareResultsReply => Kind.CompareResultsReply,
+        RaftMessage.ShareResults => Kind.ShareResults,
         RaftMessage.ReadClock => Kind.ReadClock,
         RaftMessage.ReadClockReply => Kind.ReadClockReply,
         RaftMessage.ReadIndex => Kind.ReadIndex,
@@ -51,6 +54,12 @@ internal static class ControlMessageWriter
             new Proto.TimeoutNow { Term = term.Value, Round = round.Value, Leases = ToProto(leases), IsAutomatic = isAutomatic },
         RaftMessage.ReportDigest(var term, var digest) =>
             new Proto.ReportDigest { Term = term.Value, Digest = MetadataEncoding.ToProto(digest) },
+        RaftMessage.CompareResults(var term, var committed, var results) =>
+            new Proto.CompareResults { Term = term.Value, Committed = ToProto(committed), Results = ResultDigestEncoding.ToProto(results) },
+        RaftMessage.CompareResultsReply(var term, var results) =>
+            new Proto.CompareResultsReply { Term = term.Value, Results = ResultDigestEncoding.ToProto(results) },
+        RaftMessage.ShareResults(var term, var build, var results) =>
+            new Proto.ShareResults { Term = term.Value, Build = build, Results = ResultDigestEncoding.ToProto(results) },
         RaftMessage.ReadClock(var term, var sentAt) => new Proto.ReadClock { Term = term.Value, SentAt = sentAt.SinceStart.Ticks },
         RaftMessage.ReadClockReply(var term, var sentAt, var wallClock) { IsOutvoted: var outvoted } =>
             new Proto.ReadClockReply { Term = term.Value, SentAt = sentAt.SinceStart.Ticks, WallClock = wallClock, Outvoted = outvoted },

@@ -24,6 +24,8 @@ internal static class MetadataEncoding
         Address            = info.Address ?? "",
         ServesLeaseReads   = info.ServesLeaseReads,
         LeaderPriority     = info.LeaderPriority - 1,
+        Build              = info.Build,
+        IsContradicted     = info.IsContradicted,
     };
 
     public static NodeInfo FromProto(Proto.NodeInfo? proto) => proto is null
@@ -37,6 +39,8 @@ internal static class MetadataEncoding
             HoldUpgrades     = proto.HoldUpgrades,
             ServesLeaseReads = proto.ServesLeaseReads,
             LeaderPriority   = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
+            Build            = proto.Build,
+            IsContradicted   = proto.IsContradicted,
             Address          = proto.Address is "" ? null : proto.Address,
             NewerRelease     = proto.LibraryLevel > ClusterMetadata.MaxLibraryLevel ? LibraryLevels.ParseRelease(proto.LevelRelease) : null,
         };
@@ -170,10 +174,11 @@ internal static class MetadataEncoding
         Schema       = digest.Schema,
         Value        = digest.Value,
         Data         = digest.Data,
+        Content      = digest.Content,
     };
 
     private static StateMachineDigest FromProto(Proto.StateMachineDigest proto) =>
-        new(proto.StateMachine, proto.Contract, proto.Schema, proto.Value, proto.Data);
+        new(proto.StateMachine, proto.Contract, proto.Schema, proto.Value, proto.Data) { Content = proto.Content };
 
     private static IEnumerable<Proto.StateMachineLevel> ToProto(IReadOnlyList<StateMachineLevel> machines) => machines
         .Select(one => new Proto.StateMachineLevel { Name = one.Name, FeatureLevel = one.FeatureLevel == 1 ? 0 : one.FeatureLevel });

@@ -27,7 +27,12 @@ internal sealed class EffectInterpreter(
         Effect.SendSnapshotChunk chunk => SendChunk(chunk),
         Effect.WriteSnapshotChunk chunk => WriteChunk(chunk),
 
-        Effect.Apply(var entries) => EnqueueStateMachineWork(new StateMachineWorkItem.Apply(entries)),
+        Effect.Apply apply => EnqueueStateMachineWork(new StateMachineWorkItem.Apply(apply.Entries, apply.HoldsResults)),
+        Effect.ReadResults(var peer, var results) => EnqueueStateMachineWork(new StateMachineWorkItem.ReadResults(peer, results)),
+        Effect.ReleaseResults verdict => EnqueueStateMachineWork(new StateMachineWorkItem.ReleaseResults(verdict)),
+        Effect.DiscardResults(var lastIndex) => EnqueueStateMachineWork(new StateMachineWorkItem.DiscardResults(lastIndex)),
+        Effect.ExpectResults expected => EnqueueStateMachineWork(new StateMachineWorkItem.ExpectResults(expected.Build, expected.Results)),
+        Effect.ReadStoredResults request => ReadStoredResults(request),
         Effect.ServeReads(var reads) => EnqueueStateMachineWork(new StateMachineWorkItem.Read(reads)),
         Effect.TakeSnapshot(var last, var configuration) =>
             EnqueueStateMachineWork(new StateMachineWorkItem.TakeSnapshot(last, configuration)),
@@ -68,6 +73,13 @@ internal sealed class EffectInterpreter(
         {
             return Completed;
         }
+    }
+
+    /// <remarks>Not on the thread of the state machine, which may be busy with a large snapshot.</remarks>
+    private IObservable<Input> ReadStoredResults(Effect.ReadStoredResults request)
+    {
+        var (build, results) = new StoredResults(storage, () => request.Cluster).ReadTail(request.LastIndex);
+        return results.Count == 0 ? Completed : Observable.Return<Input>(new Input.StoredResultsRead(request.Peer, build, results));
     }
 
     /// <summary>Opens the snapshot now, before a later write can replace it, and then queues the restore.</summary>

@@ -33,8 +33,8 @@ internal interface INodeThreads : IRequestThreads
     /// <summary>Writes and verifies snapshots, and computes state digests.</summary>
     IScheduler Snapshots { get; }
 
-    /// <summary>How long a stop may wait for the node's own work. 0 in virtual time, which may stand still meanwhile.</summary>
-    TimeSpan MaxStopDelay => TimeSpan.Zero;
+    /// <summary>How long a backup may wait for the node's own work. 0 in virtual time, which may stand still meanwhile.</summary>
+    TimeSpan MaxBackupDelay => TimeSpan.Zero;
 
     /// <summary>Starts the handler of an outbox item. On real threads it may block, also after an <c>await</c>.</summary>
     void StartHandler(Action handler) => LeaderWork.Schedule(handler);

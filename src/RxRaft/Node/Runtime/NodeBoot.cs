@@ -43,8 +43,11 @@ internal static class NodeBoot
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
         var minTerm = options.Protocol.MinTerm ?? options.Time.DefaultMinTerm;
         var settings = options.Protocol with { MinTerm = minTerm };
+        var build = options.Simulation.MaxLibraryLevel == LibraryLevels.First
+            ? 0
+            : BuildHash.Compute(options.StateMachines, includesCode: options.Time.HasThreads, options.Simulation.Release);
         return Raft.Boot(
             options.Id, members, settings, recovered, startId, options.Transport.Address.Case as string,
-            options.Simulation.MaxLibraryLevel, [.. machines], contracts, options.RequiresCreation);
+            options.Simulation.MaxLibraryLevel, [.. machines], contracts, options.RequiresCreation, build);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class NodeRuntime : IDisposable
     private readonly Subject<Input> reports = new();                // called from any thread; the input queue serializes them
     private Transition bootTransition;                              // only until the start: it has the whole recovered log
     private StrongBox<Exception?>? stopReason;                      // null while the node runs
-    private DigestRecorder? digests;
+    private StateSurveyor? surveyor;
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <param name="options">The options as the user gave them.</param>
@@ -32,7 +32,7 @@ internal sealed class NodeRuntime : IDisposable
         options = NodeBoot.WithDefaults(options);
         Options = options;
         (options.Storage as InMemoryStorage)?.SetOwner(options.Id);
-        var recovered = options.Storage.Recover();
+        var recovered = LastDigestFormat.AddTo(options.Storage.Recover(), options.Storage.ReadDigests);
         var startId = NodeBoot.DrawStartId(options, recovered);
         var boot = NodeBoot.Boot(options, recovered, startId);
         contracts = new(options);
@@ -82,16 +82,11 @@ internal sealed class NodeRuntime : IDisposable
     /// <summary>Submits an input that has no answer. Can be called from any thread, also within a step.</summary>
     public void Report(Input input) => reports.OnNext(input);
 
-    /// <summary>Creates the recorder for these states, before <see cref="Start"/>; null if replays are not checked.</summary>
-    public DigestRecorder? AttachDigestRecorder(Replica replica)
-    {
-        digests = Options.Protocol.CheckReplay ? new(replica, Threads.StateMachine, Threads.Snapshots, Report) : null;
-        return digests;
-    }
-
     /// <summary>Starts the node with its state machines. Without any, it needs no monitor.</summary>
-    public void Start(StateMachineWorker stateMachine, StateMachineMonitor? monitor)
+    public void Start(StateMachineWorker stateMachine, StateSurveyor stateSurveyor, StateMachineMonitor? monitor)
     {
+        surveyor = stateSurveyor;
+
         // Only a state machine and the first term use the wall clock, so a node that needs neither does not compare clocks.
         var usesWallClock = monitor is not null || bootTransition.State.Options.MinTerm > 0;
         if (usesWallClock && wallClock is not null) bootTransition = WallClocks.OnStart(bootTransition, wallClock.Start);
@@ -132,24 +127,20 @@ internal sealed class NodeRuntime : IDisposable
     public async Task StopAsync()
     {
         await LeaderWork.Stop(error: null).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (stopReason is null && digests?.CanRecordWithin(Threads.MaxStopDelay) == true)
-        {
-            await StoreLastDigestAsync(digests).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);       // leaves the thread of the node's step
-        }
-
+        var wasRunning = stopReason is null;
         Dispose();
         await Threads.StopAsync().ConfigureAwait(false);
+        if (wasRunning) StoreLastDigest();
     }
 
-    /// <summary>Updates the stored digest to cover all applied commands, unless that takes longer than a stop may wait.</summary>
+    /// <summary>Updates the stored digest to cover all applied commands, unless that takes longer than a backup may wait.</summary>
     /// <returns>Whether a digest was reported. The node's state has it after the next step.</returns>
     public async Task<bool> TryUpdateDigestAsync(CancellationToken cancellationToken)
     {
-        if (digests?.CanRecordWithin(Threads.MaxStopDelay) != true) return false;
+        if (surveyor?.CanRecordWithin(Threads.MaxBackupDelay) != true) return false;
 
-        var reported = digests.RecordAsync();
-        await reported.WaitAsync(Threads.MaxStopDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var reported = surveyor.RecordAsync();
+        await reported.WaitAsync(Threads.MaxBackupDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return reported.IsCompleted;
     }
 
@@ -157,13 +148,14 @@ internal sealed class NodeRuntime : IDisposable
     public void Dispose() => StopImmediately(reason: null);
 
     /// <summary>Covers the last commands too, because a new release is the usual reason for a stop.</summary>
-    private async Task StoreLastDigestAsync(DigestRecorder recorder)
+    /// <remarks>The node has stopped before, so no command follows that digest, and no client waits for it.</remarks>
+    private void StoreLastDigest()
     {
-        using var timeout = new CancellationTokenSource(Threads.MaxStopDelay);
-        await recorder.RecordAsync().WaitAsync(timeout.Token).ConfigureAwait(false);
+        var state = View.State;
+        var stored = LogIndex.Max(state.Snapshot.LastIncluded.Index, state.Identity.Stored.ReplayDigest?.LastApplied.Index ?? default);
+        if (StateChecks.IsInDoubt(state) || surveyor?.ComputeLast(stored) is not { } digest) return;
 
-        // An answer waits until the writes before it are durable.
-        await Operators.Submit(request => new Input.BeginShutdown(request), timeout.Token).ConfigureAwait(false);
+        Options.Storage.WriteDigests(offset: 0, LastDigestFormat.Encode(digest, state.Identity.Info.StartId));
     }
 
     private Seq<IObservable<Input>> CollectInputs(IObservable<Input> stateMachineResults, StateMachineMonitor? monitor)
@@ -242,7 +234,6 @@ internal sealed class NodeRuntime : IDisposable
 
         using var scope = Threads.Observers.EnterNode();
         pipeline.Dispose();
-        digests?.Dispose();
         Options.Journal?.StopRecording();
         Observers.OnStopping(View.State);
         View.OnStopped(reason);

@@ -28,6 +28,9 @@ internal sealed record SimulationHooks
     /// <summary>The highest library level of the node. A higher one imitates a later version of RxRaft.</summary>
     public int MaxLibraryLevel { get; init; } = ClusterMetadata.MaxLibraryLevel;
 
+    /// <summary>Gives the node another <see cref="NodeInfo.Build"/>, although all releases of a simulation share one program.</summary>
+    public ulong Release { get; init; }
+
     /// <summary>The random number of this start, if a simulation draws it.</summary>
     public ulong? StartId { get; init; }
 

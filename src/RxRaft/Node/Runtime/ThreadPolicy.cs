@@ -86,7 +86,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     public IScheduler Snapshots => snapshotThread;
 
-    public TimeSpan MaxStopDelay => TimeSpan.FromSeconds(1);
+    public TimeSpan MaxBackupDelay => TimeSpan.FromSeconds(1);
 
     public IRequestThreads Internal { get; }
 

@@ -3,7 +3,7 @@ namespace RxRaft;
 /// <summary>Finds a program that uses a new member before <c>UpgradeState</c> has set it. Not thread-safe.</summary>
 /// <remarks>
 /// Commands that the old program has acknowledged would fail in the replay, and the snapshot of the new level would make that final.
-/// <see cref="ReplayCheck"/> is not enough: it does not cover the commands after the last digest, or new commands at an upgraded node.
+/// <see cref="ReplayCheck"/> is not enough: it does not name the cause, or cover new commands at an upgraded node.
 /// </remarks>
 internal sealed class EarlyUseCheck<TState>(IStateMachine<TState> stateMachine)
 {

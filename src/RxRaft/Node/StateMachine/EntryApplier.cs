@@ -11,14 +11,16 @@ namespace RxRaft;
 /// <param name="clock">Limits how often failed commands are reported.</param>
 /// <param name="feed">Gets the applied commands, if there is one.</param>
 /// <param name="keyMemory">Measures the idempotency keys.</param>
+/// <param name="checks">Get each result before its client does.</param>
 internal sealed class EntryApplier<TState>(
     IStateMachine<TState> stateMachine, PendingRequests requests,
     IObserver<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock,
-    NodeFeed<TState>? feed, KeyMemory<RaftResult> keyMemory,
+    NodeFeed<TState>? feed, KeyMemory<RaftResult> keyMemory, ReplicaChecks checks,
     string machineName = StateMachineLevel.Main) : IEntryApplier
 {
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
     private readonly EarlyUseCheck<TState> earlyUse = new(stateMachine);
+    private readonly ResultDigests<TState> digests = new(stateMachine);
     private readonly Random random = new(Seed: 1);
     private ReplicatedStateBuilder<TState, RaftResult> replicatedState =
         new(ReplicatedState.CreateInitial(stateMachine)) { MachineName = machineName };
@@ -28,6 +30,9 @@ internal sealed class EntryApplier<TState>(
 
     /// <summary>Why nothing is applied any more; null while the state machine runs.</summary>
     private Input.ApplyStopped? stopped;
+
+    /// <summary>That of the last command that the state machine has run.</summary>
+    private ResultDigest lastResult;
 
     /// <summary>By how much the state can have grown in the current work item.</summary>
     private long newBytes;
@@ -60,8 +65,7 @@ internal sealed class EntryApplier<TState>(
     /// <summary>Returns the answer to a command with a known idempotency key; null if the key is unknown.</summary>
     public RequestOutcome<RaftResult>? FindOutcome(CommandKey key) => replicatedState.Keys.Find(key.Hash, key.Fingerprint);
 
-    public IStateCopy Copy() =>
-        new StateCopy<TState>(stateMachine, replicatedState.ReplicatedState, MaxVerifiedBytes) { MachineName = machineName };
+    public IStateCopy Copy() => CreateCopy(replicatedState.ReplicatedState);
 
     public StateUpgrade CaptureUpgrade()
     {
@@ -90,6 +94,7 @@ internal sealed class EntryApplier<TState>(
 
     public Input.ApplyStopped? Apply(EntryRun run, bool hasLostLease = false)
     {
+        replicatedState.ReviewOutcome ??= Review;
         var allocatedBefore = Time.AllocatedBytes;
         var takesSample = Meter is not null && run.First.Payload is Payload.Command;
         for (var offset = 0; offset < run.Count && stopped is null; offset++)
@@ -126,8 +131,11 @@ internal sealed class EntryApplier<TState>(
     public Option<DroppedResults> Restore(Snapshot snapshot, ReadOnlySequence<byte> section)
     {
         var (allocatedBefore, stopwatch) = (Time.AllocatedBytes, clock.StartStopwatch());
-        Restore(snapshot, ReplicatedStateFormat.Read(stateMachine, section, out var dropped));
-        Meter?.OnRestored(State, section.Length + Time.AllocatedBytes - allocatedBefore, stopwatch.Elapsed);
+        var state = ReplicatedStateFormat.Read(stateMachine, section, out var dropped);
+        var (maxSize, duration) = (section.Length + Time.AllocatedBytes - allocatedBefore, stopwatch.Elapsed);
+        RequireWrittenData(state);
+        Restore(snapshot, state);
+        Meter?.OnRestored(State, maxSize, duration);
         return dropped;
     }
 
@@ -152,6 +160,25 @@ internal sealed class EntryApplier<TState>(
     {
         Meter?.Dispose();
         states.OnEnded(reason);
+    }
+
+    private StateCopy<TState> CreateCopy(ReplicatedState<TState, RaftResult> state) =>
+        new(stateMachine, state, MaxVerifiedBytes) { MachineName = machineName, Build = checks.Build };
+
+    /// <remarks>The build that has written a snapshot has also read it back, so its own restarts need no second walk.</remarks>
+    private void RequireWrittenData(ReplicatedState<TState, RaftResult> state)
+    {
+        if (!checks.ChecksReplay || state.Digest is not var (build, written) || build == checks.Build) return;
+        if (!CreateCopy(state).DiffersFrom(written)) return;
+
+        throw new DifferentReplayException(TextFormat.Invariant(
+            $"The build {build:x8} has written the state of {StateMachineLevel.Describe(machineName)}, and this is {checks.Build:x8}"));
+    }
+
+    private RequestOutcome<RaftResult> Review(RequestOutcome<RaftResult> outcome)
+    {
+        lastResult = new(replicatedState.LastApplied, digests.Compute(outcome));
+        return checks.Replay.Compare(lastResult) ?? outcome;
     }
 
     private void Restore(Snapshot snapshot, ReplicatedState<TState, RaftResult> state)
@@ -183,7 +210,22 @@ internal sealed class EntryApplier<TState>(
             command = new(index, GetAppliedBytes(run, offset), result, replicatedState.Context.WallClock.UtcTicks);
         feed?.OnApplied(command, new(run.First.Term, index), State, isConfiguration: run.First.Payload is Payload.Configure);
         states.OnNext((index, State));
+        if (outcome.Case is RequestOutcome<RaftResult> given) outcome = Record(run, offset, given);
         if (requests.Count > 0) AnswerRequest(run, offset, outcome);        // followers usually have no waiting clients
+    }
+
+    /// <returns>The outcome for the client.</returns>
+    private RequestOutcome<RaftResult> Record(EntryRun run, int offset, RequestOutcome<RaftResult> outcome)
+    {
+        // A repeated request gets a stored result, without a call of the state machine.
+        if (lastResult.Index != replicatedState.LastApplied)
+        {
+            if (outcome.IsApplied && checks.Answers.IsLost(run, offset)) outcome = AnswerGate.LostResult;
+            lastResult = new(replicatedState.LastApplied, digests.Compute(outcome));
+        }
+
+        checks.Answers.Record(lastResult);
+        return outcome;
     }
 
     private Option<RequestOutcome<RaftResult>> ApplyEntry(EntryRun run, int offset, bool hasLostLease)
@@ -198,6 +240,7 @@ internal sealed class EntryApplier<TState>(
                 ? stateMachine.Apply(replicatedState, run.First, hasLostLease)
                 : stateMachine.ApplyPacked(replicatedState, run.First.Term, (Payload.Command)run.First.Payload, run.Packed!, offset - 1);
             if (outcome.Case is RequestOutcome<RaftResult>.Failed { Exception: { } exception }) ReportFailure(run, offset, exception);
+            checks.Replay.ThrowIfContradicted();
             return outcome;
         }
         catch (Exception failure) when (failure is not InvariantViolationException)
@@ -230,7 +273,7 @@ internal sealed class EntryApplier<TState>(
         switch (entry.Payload)
         {
             case Payload.Command first when outcome.Case is RequestOutcome<RaftResult> answer:
-                requests.Answer(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), answer);
+                checks.Answers.Add(offset == 0 ? first.Request : PackedCommands.GetRequest(first, offset - 1), lastResult, answer);
                 break;
             case Payload.ClaimStream claim:
                 requests.Answer<StreamProgress>(claim.Request, replicatedState.LastClaim);

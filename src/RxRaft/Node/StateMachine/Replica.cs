@@ -27,7 +27,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
     /// <summary>Whether an entry or a snapshot could not be applied. Only <see cref="Restore"/> ends that.</summary>
     public bool HasStopped => stopped is not null;
 
-    private LogIndex LastApplied => stopped?.LastApplied ?? lastIndex;
+    public LogIndex LastApplied => stopped?.LastApplied ?? lastIndex;
 
     /// <summary>Returns immutable copies of the active state machines, in the order of their sections in a snapshot.</summary>
     public IStateCopy[] Copy() => System.Array.ConvertAll(active, machine => machine.Copy());

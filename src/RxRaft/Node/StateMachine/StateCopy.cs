@@ -28,7 +28,7 @@ internal interface IStateCopy
 
     /// <summary>Compares the state with an earlier digest at the same index, perhaps from another release. It does not throw.</summary>
     /// <returns>Whether the stored data is proved to differ.</returns>
-    bool DiffersFrom(StateDigest earlier);
+    bool DiffersFrom(StateMachineDigest? earlier);
 
     /// <summary>Returns a sentence with a remedy if the state uses something that is added above its level; otherwise null.</summary>
     string? DescribePrematureUse();
@@ -52,6 +52,9 @@ internal sealed class StateCopy<TState>(
 
     public string MachineName { get; init; } = StateMachineLevel.Main;
 
+    /// <summary>The build that its snapshot names beside its digest; 0 for a snapshot without a digest.</summary>
+    public uint Build { get; init; }
+
     public LogIndex LastApplied => state.LastApplied;
 
     /// <remarks>It must not depend on the current state: a wrong state could have another type, and would not be compared.</remarks>
@@ -73,23 +76,28 @@ internal sealed class StateCopy<TState>(
 
     public void TakeSample() => sample = verifier.SampleIfMutable(state.State);
 
-    public Option<DroppedResults> Write(IBufferWriter<byte> writer) => verifier.Write(state, writer);
+    public Option<DroppedResults> Write(IBufferWriter<byte> writer) => verifier.Write(state with { Digest = ComputeForSnapshot() }, writer);
 
     public void VerifyUnchanged() => verifier.VerifyUnchanged(state.State, sample);
 
     public void Verify(ReadOnlySequence<byte> section) => verifier.VerifyState(state.State, section);
 
-    public Option<StateMachineDigest> ComputeDigest() =>
-        IsComparable ? new StateMachineDigest(MachineName, Contract, Schema, ComputeValueDigest(), ComputeDataDigest()) : None;
-
-    public bool DiffersFrom(StateDigest earlier)
+    public Option<StateMachineDigest> ComputeDigest()
     {
-        if (!IsComparable || earlier.Find(MachineName) is not { } digest) return false;
+        if (!IsComparable) return None;
+
+        var (data, content) = ComputeDataDigests();
+        return new StateMachineDigest(MachineName, Contract, Schema, ComputeValueDigest(), data) { Content = content };
+    }
+
+    public bool DiffersFrom(StateMachineDigest? earlier)
+    {
+        if (!IsComparable || earlier is null) return false;
 
         try
         {
             // Outside JSON, the data digest misses values that have changed places. So different objects count as different data.
-            var comparison = digest.CompareWith(Contract, Schema, ComputeValueDigest, ComputeDataDigest);
+            var comparison = earlier.CompareWith(Contract, Schema, ComputeValueDigest, ComputeDataDigests);
             return comparison == DigestComparison.DifferentData || (comparison == DigestComparison.DifferentObjects && HasOwnFormat);
         }
         catch (Exception)
@@ -115,10 +123,29 @@ internal sealed class StateCopy<TState>(
     private ulong ComputeValueDigest()
     {
         var compared = stateMachine.GetComparedValue(state.State);
-        return HasRemovedMembers && Equals(compared, state.State) ? ComputeDataDigest() : ValueDigest.ComputeForReleases(compared);
+        return HasRemovedMembers && Equals(compared, state.State) ? InspectData().Digest : ValueDigest.ComputeForReleases(compared);
     }
 
-    private ulong ComputeDataDigest() => InspectData().Digest;
+    private (ulong Data, ulong Content) ComputeDataDigests()
+    {
+        var data = InspectData();
+        return (data.Digest, data.ContentDigest);
+    }
+
+    /// <remarks>At library level 1, RxRaft 0.1.0 must still be able to read the snapshot.</remarks>
+    private SnapshotDigest? ComputeForSnapshot()
+    {
+        if (Build == 0 || state.LibraryLevel == LibraryLevels.First || maxVerifiedBytes == 0) return null;
+
+        try
+        {
+            return ComputeDigest().Case is StateMachineDigest digest ? new(Build, digest) : null;
+        }
+        catch (Exception)
+        {
+            return null;        // writing and verifying run the same code, and report the cause
+        }
+    }
 
     private StoredData InspectData() =>
         StoredData.Inspect(stateMachine.StateSerializer, state.State, stateMachine.Contract.State, state.FeatureLevel);

@@ -90,12 +90,14 @@ internal sealed class StateMachineMonitor(StateMachineProgress progress)
     /// <remarks>Only work that all nodes do gets an index. For other work, the progress of a follower proves nothing.</remarks>
     private StalledWork? DescribeWork(StateMachineActivity activity, LogIndex index) => progress.CurrentWork switch
     {
-        null or StateMachineWorkItem.Stop => null,
+        null or StateMachineWorkItem.Stop or StateMachineWorkItem.ExpectResults => null,
         _ when activity == StateMachineActivity.Answering => new(LogIndex.Zero, $"the synchronous continuation of the request at {index}"),
         _ when activity == StateMachineActivity.CheckingTimers => DescribeTimers(),
         _ when activity == StateMachineActivity.CheckingReplay =>
             new(index, $"comparing the state at {index} with that before the restart") { IsExpected = true, IsReplayCheck = true },
-        StateMachineWorkItem.Apply(var entries) => DescribeEntry(entries.Find(entry => entry.Index == index).IfNone(entries[0])),
+        StateMachineWorkItem.ReadResults or StateMachineWorkItem.ReleaseResults or StateMachineWorkItem.DiscardResults =>
+            new(LogIndex.Zero, "storing the digests of results"),
+        StateMachineWorkItem.Apply(var entries, _) => DescribeEntry(entries.Find(entry => entry.Index == index).IfNone(entries[0])),
         StateMachineWorkItem.Read => new(LogIndex.Zero, "a read (the function passed to ReadAsync)"),
         StateMachineWorkItem.CheckTimers => DescribeTimers(),
         StateMachineWorkItem.TakeSnapshot(var last, _) => new(last.Index, $"the start of the snapshot at {last}"),

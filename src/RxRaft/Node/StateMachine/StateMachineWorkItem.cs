@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.IO;
 
 namespace RxRaft;
@@ -8,7 +9,19 @@ internal closed record StateMachineWorkItem
     private StateMachineWorkItem() { }
 
     /// <summary>Applies committed entries, and answers the requests among them that were made at this node.</summary>
-    public sealed record Apply(LogEntries Entries) : StateMachineWorkItem;
+    public sealed record Apply(LogEntries Entries, bool HoldsResults = false) : StateMachineWorkItem;
+
+    /// <inheritdoc cref="Effect.ReadResults"/>
+    public sealed record ReadResults(NodeId Peer, IReadOnlyList<ResultDigest> Results) : StateMachineWorkItem;
+
+    /// <inheritdoc cref="Effect.ReleaseResults"/>
+    public sealed record ReleaseResults(Effect.ReleaseResults Verdict) : StateMachineWorkItem;
+
+    /// <inheritdoc cref="Effect.ExpectResults"/>
+    public sealed record ExpectResults(uint Build, IReadOnlyList<ResultDigest> Results) : StateMachineWorkItem;
+
+    /// <inheritdoc cref="Effect.DiscardResults"/>
+    public sealed record DiscardResults(LogIndex LastIndex) : StateMachineWorkItem;
 
     /// <summary>Completes reads with the current state.</summary>
     public sealed record Read(Seq<RequestId> Requests) : StateMachineWorkItem;

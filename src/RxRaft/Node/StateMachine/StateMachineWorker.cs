@@ -17,28 +17,21 @@ namespace RxRaft;
 /// <param name="scheduler">
 /// Applies commands, one work item at a time: on the state machine's own thread, or on a thread that reads a connection.
 /// </param>
-/// <param name="snapshotScheduler">Writes snapshots and computes digests while commands are being applied.</param>
+/// <param name="snapshotScheduler">Writes snapshots while commands are being applied.</param>
 /// <param name="settings">Has the limits.</param>
 /// <param name="progress">Tells a monitor what the state machines are doing.</param>
 /// <param name="dryRuns">Gets the states whose level could rise.</param>
+/// <param name="checks">Compare the results with those of other nodes, and a replay with the earlier run.</param>
+/// <param name="surveyor">Computes the digests of the states.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The end of Run disposes of the workers")]
 internal sealed class StateMachineWorker(
     Replica replica, IStorage storage, PendingRequests requests, IScheduler scheduler, IScheduler snapshotScheduler,
-    ProtocolOptions settings, StateMachineProgress progress, UpgradeDryRuns dryRuns)
+    ProtocolOptions settings, StateMachineProgress progress, UpgradeDryRuns dryRuns, ReplicaChecks checks, StateSurveyor surveyor)
 {
     private readonly SnapshotWorker snapshots = new(storage, snapshotScheduler);
-    private readonly ThrottledWorker digests = new(snapshotScheduler, timers: snapshotScheduler);
     private readonly int maxQueuedReads = settings.Limits.MaxPendingReads;
     private readonly CompositeDisposable runningSnapshots = [];
     private int queuedReads;
-
-    /// <summary>Checks the replay after a restart. Null if there is no stored digest, or the check is turned off.</summary>
-    public ReplayCheck? ReplayCheck { get; init; }
-
-    /// <summary>Computes the digests for the check at the next restart. Null if that check is turned off.</summary>
-    public DigestRecorder? Recorder { get; init; }
-
-    private bool IsCheckingReplay => ReplayCheck is { IsComplete: false };
 
     /// <summary>Processes the work items until the subscription ends. Subscribe only once.</summary>
     /// <returns>The results, such as <see cref="Input.Applied"/>, from several threads. Fails when an invariant is broken.</returns>
@@ -48,7 +41,7 @@ internal sealed class StateMachineWorker(
         return new CompositeDisposable(
             queue.ObserveOn(scheduler).Subscribe(item => ProcessOrFail(item, results)),
             replica.AddWakeUps(work).Subscribe(item => Admit(item, queue), failure => Fail(failure, results)),
-            runningSnapshots, dryRuns, digests, Disposable.Create(() => replica.End(reason: null)));
+            runningSnapshots, dryRuns, surveyor, Disposable.Create(() => replica.End(reason: null)));
     });
 
     /// <summary>Queues a work item, but rejects reads if too many wait. The algorithm's own limit does not count confirmed reads.</summary>
@@ -75,7 +68,7 @@ internal sealed class StateMachineWorker(
         {
             var outcome = Process(item, results);
             if (item is StateMachineWorkItem.Read read) Interlocked.Add(ref queuedReads, -read.Requests.Count);
-            else CheckTimers(isWakeUp: item is StateMachineWorkItem.CheckTimers);
+            else if (!IsAboutResults(item)) CheckTimers(isWakeUp: item is StateMachineWorkItem.CheckTimers);
             replica.OfferUpgrades(dryRuns);
             progress.OnCompleted();
             for (var i = 0; i < outcome.Count; i++) results.OnNext(outcome[i]);
@@ -86,34 +79,62 @@ internal sealed class StateMachineWorker(
         }
     }
 
-    /// <param name="laterResults">Gets the results of snapshots and digests, which other threads finish.</param>
+    private static bool IsAboutResults(StateMachineWorkItem item) =>
+        item is StateMachineWorkItem.ReadResults or StateMachineWorkItem.ReleaseResults or StateMachineWorkItem.DiscardResults;
+
+    /// <param name="laterResults">Gets the results of snapshots, which other threads finish.</param>
     /// <returns>The results that are known at once.</returns>
     private Seq<Input> Process(StateMachineWorkItem item, IObserver<Input> laterResults) => item switch
     {
         StateMachineWorkItem.Restore(var snapshot, var bytes) => Restore(snapshot, bytes),
         StateMachineWorkItem.Stop(var problem) => Stop(problem),
+        StateMachineWorkItem.ReleaseResults(var verdict) => Release(verdict),
+        StateMachineWorkItem.DiscardResults(var lastIndex) => Discard(lastIndex),
+        StateMachineWorkItem.ExpectResults(var build, var digests) => Expect(build, digests),
         _ when replica.HasStopped => Drop(item),
-        StateMachineWorkItem.Apply apply => Apply(apply, laterResults),
+        StateMachineWorkItem.Apply apply => Apply(apply),
+        StateMachineWorkItem.ReadResults(var peer, var digests) => ReadResults(peer, digests),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
         StateMachineWorkItem.CheckTimers => default,
         StateMachineWorkItem.TakeSnapshot(var last, var configuration) => StartSnapshot(last, configuration, laterResults),
     };
 
-    private Seq<Input> Apply(StateMachineWorkItem.Apply item, IObserver<Input> laterResults)
+    private Seq<Input> Apply(StateMachineWorkItem.Apply item)
     {
-        var entries = item.Entries;
-        var (applied, failedCommands, statesToCheck) = IsCheckingReplay ? ReplayCheck!.Apply(entries) : replica.Apply(entries);
-        if (replica.HasStopped) Drop(item);
-        else if (!IsCheckingReplay) Recorder?.OnApplied(entries);
+        checks.Answers.BeginBatch(item.HoldsResults);
+        var (applied, failedCommands, statesToCheck) = checks.Replay.Apply(replica, item.Entries);
+        checks.Answers.EndBatch(replica.LastApplied);
 
         // Nodes whose replay is wrong could otherwise outvote the one that has not been restarted yet.
-        if (statesToCheck is [var first, ..] && !progress.IsStateUntrusted)
-        {
-            var check = entries[(int)(first.LastApplied.Value - entries[0].Index.Value)].Position;
-            digests.Enqueue(() => laterResults.OnNext(ComputeDigest(check, statesToCheck)), skipsPause: true);
-        }
+        if (replica.HasStopped) Drop(item);
+        else if (checks.Replay.IsComplete) surveyor.OnApplied(item, statesToCheck);
 
         return failedCommands.IsEmpty ? Seq1(applied) : failedCommands.Add(applied);
+    }
+
+    private Seq<Input> ReadResults(NodeId peer, IReadOnlyList<ResultDigest> digests)
+    {
+        checks.Answers.OnQuestion(peer, digests, replica.LastApplied);
+        return default;
+    }
+
+    private Seq<Input> Release(Effect.ReleaseResults verdict)
+    {
+        checks.Answers.Release(verdict);
+        return default;
+    }
+
+    private Seq<Input> Expect(uint build, IReadOnlyList<ResultDigest> digests)
+    {
+        checks.Answers.OnShared(digests);
+        checks.Replay.Expect(build, digests.Where(digest => digest.Index > replica.LastApplied));
+        return default;
+    }
+
+    private Seq<Input> Discard(LogIndex lastIndex)
+    {
+        checks.Answers.Discard(lastIndex);
+        return default;
     }
 
     private Seq<Input> CompleteReads(Seq<RequestId> reads)
@@ -135,21 +156,26 @@ internal sealed class StateMachineWorker(
     {
         var clock = snapshotScheduler.StartStopwatch();
         var results = replica.Restore(snapshot, bytes);
-        Recorder?.OnRestored(clock.Elapsed);
-        if (!replica.HasStopped) progress.IsStateUntrusted = false;
+        surveyor.OnRestored(clock.Elapsed);
+        if (replica.HasStopped) return results;
+
+        progress.IsStateUntrusted = false;
+        checks.Replay.OnRestored();
+        checks.Answers.OnRestored(replica.LastApplied);
         return results;
     }
 
     private Seq<Input> Stop(string problem)
     {
         progress.IsStateUntrusted = true;
+        checks.Answers.OnOutvoted();
         return Seq1<Input>(replica.Stop(replica.Copy().DescribePrematureUse() is { } use ? $"{problem}. {use}" : problem));
     }
 
     /// <summary>Ends the requests of a work item that this node cannot do. Other nodes may still apply its commands.</summary>
     private Seq<Input> Drop(StateMachineWorkItem item)
     {
-        var dropped = item is StateMachineWorkItem.Apply(var entries) ? entries.Choose(entry => entry.Payload.RequestId)
+        var dropped = item is StateMachineWorkItem.Apply(var entries, _) ? entries.Choose(entry => entry.Payload.RequestId)
             : item is StateMachineWorkItem.Read(var reads) ? reads : [];
         Answer(dropped, new RequestOutcome.Unknown());
         return default;
@@ -164,23 +190,6 @@ internal sealed class StateMachineWorker(
     {
         progress.OnStarted(StateMachineActivity.CheckingTimers, LogIndex.Zero);
         replica.CheckTimers(isWakeUp);
-    }
-
-    /// <summary>Computes the digest with which the nodes compare their states.</summary>
-    private Input ComputeDigest(LogPosition position, IStateCopy[] states)
-    {
-        try
-        {
-            var clock = snapshotScheduler.StartStopwatch();
-            var digest = new StateDigest(position, toSeq(states.Select(state => state.ComputeDigest()).Somes()).Strict());
-            return new Input.DigestComputed(digest) { IsAboveLevel = states.DescribePrematureUse() is not null, Duration = clock.Elapsed };
-        }
-        catch (Exception failure)
-        {
-            // All nodes would halt at the same entry. The next snapshot runs the same code, and ends the alarm if it succeeds.
-            var problem = $"The state cannot be compared with a snapshot or another node: {FailureText.Describe(failure)}";
-            return new Input.AlarmChanged(AlarmKind.SnapshotFailed, problem);
-        }
     }
 
     private void Fail(Exception failure, IObserver<Input> results)

@@ -7,6 +7,8 @@ internal static class StorageFileNames
 {
     public const string Lock = "lock", Identity = "identity", Restoring = "restoring", Release = "release", UnfinishedSuffix = ".tmp";
 
+    public const string Digests = "digests";
+
     private const string SegmentPrefix = "log-", SnapshotPrefix = "snapshot-";
 
     public static string ForSegment(ulong number) => FormatName(SegmentPrefix, number);
@@ -29,9 +31,10 @@ internal static class StorageFileNames
         && (finalName == Identity || ParseSegmentNumber(finalName).IsSome || ParseSnapshotNumber(finalName).IsSome);
 
     /// <summary>Returns whether a directory with this name in it still counts as empty.</summary>
-    /// <remarks>Our own two files hold no data. File systems and storage servers put the others at the root of a new volume.</remarks>
+    /// <remarks>Our own three files hold no data. File systems and storage servers put the others at the root of a volume.</remarks>
     public static bool IsIgnored(string name) =>
-        name is Lock or Release or "lost+found" or ".DS_Store" or ".snapshot" or ".zfs" or "System Volume Information" or "$RECYCLE.BIN";
+        name is Lock or Release or Digests
+            or "lost+found" or ".DS_Store" or ".snapshot" or ".zfs" or "System Volume Information" or "$RECYCLE.BIN";
 
     /// <summary>Returns whether a file is a segment, a snapshot or unfinished.</summary>
     public static bool IsData(string name) => ParseSegmentNumber(name).IsSome || ParseSnapshotNumber(name).IsSome || IsUnfinished(name);

@@ -30,7 +30,8 @@ internal sealed record StoppedStorage(string Directory, ClusterName Cluster, Nod
     {
         var (cluster, node) = StorageReader.ReadOwner(files);
         var contents = new StorageReader(files, cluster, node) { Tolerates = ToleratedDamage.CoveredEntries }.Read();
-        var storage = new StoppedStorage(files.Directory, cluster, node, contents);
+        var state = LastDigestFormat.AddTo(contents.State, (offset, destination) => DigestFile.ReadOnce(files, offset, destination));
+        var storage = new StoppedStorage(files.Directory, cluster, node, contents with { State = state });
         if (storage.Log.Configuration.IsEmpty)
             throw StorageUnusableException.Create(files.Directory, $"has no cluster's data, because {node} is blank: use another node");
 

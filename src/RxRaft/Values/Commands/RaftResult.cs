@@ -18,6 +18,9 @@ internal readonly record struct RaftResult
     /// <summary>What the command's <c>Apply</c> has returned.</summary>
     public object? Value => reference is SmallValues small ? small.Box(bits) : reference;
 
+    /// <summary>The bits of a value that is an integer or a flag, without a box; null for all other values.</summary>
+    public long? Integer => reference is SmallValues { IsInteger: true } ? bits : null;
+
     public Type CommandType => FindCommandType() ?? throw new InvalidOperationException("No command has returned this result");
 
     /// <inheritdoc/>
@@ -66,11 +69,15 @@ internal readonly record struct RaftResult
     {
         public abstract Type CommandType { get; }
 
+        public abstract bool IsInteger { get; }
+
         public abstract object? Box(long bits);
     }
 
     private abstract class SmallValues<TResult> : SmallValues
     {
+        public override bool IsInteger => typeof(TResult).IsPrimitive && default(TResult) is not (float or double);
+
         public static TResult Read(long bits) => Unsafe.As<long, TResult>(ref bits);
 
         public override object? Box(long bits) => Read(bits);

@@ -55,6 +55,9 @@ internal sealed class StoredNameSerializer<TState, T> : ISerializer<T>, IMessage
         writer.Write("}"u8);
     }
 
+    /// <summary>Returns false if the application has chosen another format for the type of a value.</summary>
+    public bool IsJson(T value) => byType[getCommandType(value)].Content.JsonOptions is not null;
+
     public T Deserialize(ReadOnlyMemory<byte> bytes) => Read(bytes, ValueSource.Storage);
 
     public T Read(ReadOnlyMemory<byte> bytes, ValueSource source)

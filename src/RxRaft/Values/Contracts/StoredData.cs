@@ -40,6 +40,12 @@ internal sealed class StoredData : IBufferWriter<byte>
 
     public ulong Digest => isJson == true ? scope.Digest : StableHash.Compute(MemoryMarshal.AsBytes(frequencies.AsSpan()));
 
+    /// <summary>Like <see cref="Digest"/>, but without the zeros at the end of a fraction, which <c>==</c> ignores too.</summary>
+    public ulong ContentDigest => isJson == true ? scope.Content : Digest;
+
+    /// <summary>Whether the value is a result. Then no order counts, nor does a member that is added above the level.</summary>
+    private bool IsResult { get; init; }
+
     /// <summary>The used part that is added at the highest level; null if all used parts exist from level 1.</summary>
     public ContractPart? AddedPart { get; private set; }
 
@@ -54,6 +60,16 @@ internal sealed class StoredData : IBufferWriter<byte>
         serializer.Serialize(value, data);
         data.Read(isLast: true);
         return data;
+    }
+
+    /// <summary>Computes the digest of a result that is written as JSON.</summary>
+    /// <remarks>A list may have the order of a hash collection, and a release may fill a new member before its level.</remarks>
+    public static ulong ComputeForResult<T>(ISerializer<T> serializer, T result, ContractType type, int level)
+    {
+        var data = new StoredData(type, level, isKnownJson: true) { IsResult = true };
+        serializer.Serialize(result, data);
+        data.Read(isLast: true);
+        return data.ContentDigest;
     }
 
     /// <inheritdoc cref="Inspect{T}"/>
@@ -157,18 +173,24 @@ internal sealed class StoredData : IBufferWriter<byte>
                 scope = Open(WithoutNull(scope.Next), isArray: token == JsonTokenType.StartArray);
                 break;
             case JsonTokenType.EndObject or JsonTokenType.EndArray:
-                var (end, content) = scope.IsLabel ? scope.LastValue : (token, scope.Digest);
+                var (end, exact, content) = scope.IsLabel ? scope.LastValue : (token, scope.Digest, scope.Content);
                 scope = outer.Pop();
-                AddValue(end, content);
+                AddValue(end, exact, content);
                 break;
             case JsonTokenType.Null when scope.Type?.Form != ContractForm.Map && scope.Name is not null && !scope.HasDefault:
                 break;
             default:
                 NoteScalar(text);
-                AddValue(token, StableHash.Compute(text));
+                var hash = StableHash.Compute(text);
+                AddValue(token, hash, token == JsonTokenType.Number && HasTrailingZero(text) ? StableHash.Compute(TrimZeros(text)) : hash);
                 break;
         }
     }
+
+    private static bool HasTrailingZero(ReadOnlySpan<byte> number) =>
+        number[^1] == '0' && number.Contains((byte)'.') && !number.ContainsAny("eE"u8);
+
+    private static ReadOnlySpan<byte> TrimZeros(ReadOnlySpan<byte> number) => number.TrimEnd((byte)'0').TrimEnd((byte)'.');
 
     private static ContractType? WithoutNull(ContractType? type) => type?.Form == ContractForm.Nullable ? type.Parts[0].Type : type;
 
@@ -186,7 +208,7 @@ internal sealed class StoredData : IBufferWriter<byte>
         var (type, hash) = (scope.Type, StableHash.Compute(name));
         var part = type?.Form is ContractForm.Object or ContractForm.Cases ? type.Find(hash) : null;
         scope.Name = hash;
-        scope.IsRemoved = part is { IsMember: true } && part.Levels.Removed <= level;
+        scope.IsRemoved = part is { IsMember: true } && (part.Levels.Removed <= level || (IsResult && part.Levels.Added > level));
         scope.HasDefault = part?.Default is not null;
         scope.DefaultDigest = part?.FindDefaultDigest(level);
         scope.NamesType = part is null && type?.DiscriminatorHash == hash;
@@ -232,16 +254,19 @@ internal sealed class StoredData : IBufferWriter<byte>
         if (part is { IsMember: false } && part.Levels.Removed < (RemovedPart?.Levels.Removed ?? int.MaxValue)) RemovedPart = part;
     }
 
-    private void AddValue(JsonTokenType token, ulong content)
+    private void AddValue(JsonTokenType token, ulong exact, ulong content)
     {
         if (scope.IsRemoved) return;
 
         // The release that deletes a removed member leaves out a value that differs from its default only in that member.
-        var value = StableHash.Add((ulong)token, content);
+        var value = StableHash.Add((ulong)token, exact);
         if (scope.DefaultDigest is { } omitted && omitted == ValueDigest.AddItem(0, StableHash.Add(0, value), isOrdered: false)) return;
 
-        scope.LastValue = (token, content);
-        scope.Digest = ValueDigest.AddItem(scope.Digest, StableHash.Add(scope.Name ?? 0, value), scope.IsOrdered);
+        var name = scope.Name ?? 0;
+        var namedContent = StableHash.Add(name, StableHash.Add((ulong)token, content));
+        scope.LastValue = (token, exact, content);
+        scope.Digest = ValueDigest.AddItem(scope.Digest, StableHash.Add(name, value), scope.IsOrdered);
+        scope.Content = ValueDigest.AddItem(scope.Content, namedContent, scope.IsOrdered && !IsResult);
     }
 
     /// <summary>An object or array that is open, or the whole document.</summary>
@@ -271,10 +296,12 @@ internal sealed class StoredData : IBufferWriter<byte>
         /// <summary>Whether it only wraps a collection with its class. Then only its last value counts.</summary>
         public bool IsLabel;
 
-        public (JsonTokenType Token, ulong Content) LastValue;
+        public (JsonTokenType Token, ulong Exact, ulong Content) LastValue;
 
         public bool IsOrdered;
 
         public ulong Digest;
+
+        public ulong Content;
     }
 }

@@ -170,9 +170,9 @@ public sealed class FeedTests : IDisposable
     {
         var start = Subscribe(Leader)[0].Position;
         Propose(1);
-        foreach (var node in cluster.Nodes.Where(node => node != Leader).ToList()) cluster.Deploy(new Sum(factor), node);
-        var observed = Follower;
-        cluster.Deploy(new Sum(factor), Leader);
+        var (leader, observed) = (Leader, Follower);
+        foreach (var node in cluster.Nodes.Where(node => node != leader)) cluster.Deploy(new Sum(factor), node);
+        cluster.Deploy(new Sum(factor), leader);
         cluster.RunFor(2 * Second);
         Propose(2);
         cluster.RunFor(Second);

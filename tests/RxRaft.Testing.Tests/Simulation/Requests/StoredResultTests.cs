@@ -63,7 +63,8 @@ public sealed class StoredResultTests : IDisposable
 
         var node = cluster.GetPlainNode<int, string, int>(S1);
         Assert.Throws<ResultLostException>(() => cluster.Await(node.ProposeAsync("ordinary", "key")));
-        Assert.Equal(2, cluster.Await(node.ProposeAsync("ordinary")));
+        cluster.Await(Node(S2).ProposeAsync("ordinary"));
+        Assert.Equal(2, cluster.Await(node.ReadAsync(count => count)));
         Assert.Matches("2 cannot be read. The first: JsonException", Assert.Single(warnings));
     }
 

@@ -68,30 +68,27 @@ public sealed class CanaryTests : IDisposable
     }
 
     [Fact]
-    public void Rollback_before_any_comparison_works_with_the_option_that_the_error_names()
+    public void Rollback_before_any_comparison_needs_no_option()
     {
-        test.Deploy(Wallet.Changed, S3);
-        test.Advance(70);
+        DeployWithoutComparisons(S3);
         test.Pay(-5);
         test.Advance(2);
+        Assert.Equal(105, Read(S3));
 
         test.Deploy(new Wallet(), S3);
-        Assert.Contains("to the correct release, start it once with CheckReplay=false", GetStopMessage(S3), StringComparison.Ordinal);
 
-        test.ConfigureNode = node => node with { Protocol = node.Protocol with { CheckReplay = false } };
-        test.Deploy(new Wallet(), S3);
         Assert.Equal(95, Read(S3));
     }
 
     [Fact]
     public void Canary_whose_snapshot_is_wrong_stops_again_after_its_rollback()
     {
-        test.Deploy(Wallet.Changed, S3);
-        test.Advance(70);
+        DeployWithoutComparisons(S3);
         test.Pay(-5);
         test.TakeSnapshots();
 
-        test.Deploy(new Wallet(), S3);
+        test.ConfigureNode = node => node;
+        test.Deploy(new Wallet());
 
         Assert.Contains("its snapshot is wrong: replace the node", GetStopMessage(S3), StringComparison.Ordinal);
     }
@@ -161,6 +158,13 @@ public sealed class CanaryTests : IDisposable
         test.Deploy(Wallet.Changed, canary);
         test.Pay(-5);
         test.Advance(4);
+    }
+
+    private void DeployWithoutComparisons(NodeId canary)
+    {
+        test.ConfigureNode = node => node with { Protocol = node.Protocol with { StateCheckInterval = TimeSpan.Zero } };
+        test.Deploy(new Wallet());
+        test.Deploy(Wallet.Changed, canary);
     }
 
     private int Read(NodeId node) => test.Await(test[node].ReadAsync(state => state.ByAccount["Acme"]));

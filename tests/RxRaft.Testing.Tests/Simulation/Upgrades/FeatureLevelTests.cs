@@ -162,13 +162,18 @@ public sealed class FeatureLevelTests
     {
         using var cluster = StartOld(Accounts.FrequentSnapshots with { Limits = new() { MaxBacklogBytes = 500 } });
         cluster.Deploy(new NewAccount(declaresReset: false), S1);
-        cluster.Await(Reset(cluster, S1));
+        _ = Reset(cluster, S1);
         Assert.All(Seq(S2, S3), node => Assert.Matches("cannot apply the entry at #.*JsonException", cluster.AwaitAlarm(node)));
 
+        // The commands are committed, but their results wait for a second node that applies them.
         cluster.Deploy(new NewAccount(), S1);
-        for (var i = 0; i < 30; i++) cluster.Await(cluster.New(S1).ProposeAsync(new NewAccount.Deposit(1)));
+        var deposits = toSeq(Range(1, 30)).Map(_ => cluster.New(S1).ProposeAsync(new NewAccount.Deposit(1))).Strict();
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        Assert.Equal(30, cluster.Await(cluster.New(S1).ReadAsync(state => state.Balance)));
+        Assert.DoesNotContain(deposits, deposit => deposit.IsCompleted);
         cluster.Deploy(new NewAccount(), S2);
 
+        Assert.All(deposits, deposit => cluster.Await(deposit));
         Assert.Equal(30, cluster.Await(cluster.New(S2).ReadAsync(state => state.Balance)));
     }
 

@@ -92,7 +92,6 @@ public sealed class ContractCheckTests
         Assert.Equal(7, cluster.Start(OldProgram).LatestState.State.Value);
     }
 
-    /// <remarks>The replay check cannot find this: it compares the state only at the last stored digest.</remarks>
     [Fact]
     public void Early_use_in_the_last_command_before_a_crash_does_not_lose_that_command()
     {

@@ -20,6 +20,7 @@ public sealed class StateMachineWorkerTests
     private readonly Subject<StateMachineWorkItem> workItems = new();
     private readonly Subject<(LogIndex Index, Arr<string> State)> states = new();
     private readonly List<string> events = [];
+    private readonly List<Input> surveys = [];
 
     [Fact]
     public void State_is_published_before_its_client_is_answered_and_the_node_is_told()
@@ -100,15 +101,15 @@ public sealed class StateMachineWorkerTests
     [Fact]
     public void Digest_is_computed_in_the_background_for_the_latest_check_only()
     {
-        var (background, digests) = (new TestScheduler(), new List<Input>());
+        var background = new TestScheduler();
         var worker = CreateWorker(ListStateMachine.Instance, new InMemoryStorage(), background);
-        using var subscription = worker.Run(workItems).Where(result => result is not Input.Applied).Subscribe(digests.Add);
+        using var subscription = worker.Run(workItems).Subscribe();
 
         workItems.OnNext(new StateMachineWorkItem.Apply(toSeq(OpenSession.Append(Check(2)))));
         workItems.OnNext(new StateMachineWorkItem.Apply(Seq(Command(3, 1, "a"), Check(4), Command(5, 2, "b"))));
         background.Start();
 
-        var digest = Assert.IsType<Input.DigestComputed>(Assert.Single(digests)).Digest;
+        var digest = Assert.IsType<Input.DigestComputed>(Assert.Single(surveys)).Digest;
         Assert.Equal((4ul, ValueDigest.Compute(Array("a"))), (digest.LastApplied.Index.Value, Assert.Single(digest.StateMachines).Value));
 
         static LogEntry Check(ulong index) => new(new(new Term(1), new LogIndex(index)), Payload.CheckState.Instance);
@@ -125,10 +126,14 @@ public sealed class StateMachineWorkerTests
     private StateMachineWorker CreateWorker(ListStateMachine stateMachine, IStorage storage, IScheduler snapshotScheduler)
     {
         var (progress, scheduler) = (new StateMachineProgress(), ImmediateScheduler.Instance);
-        var applier = new EntryApplier<Arr<string>>(
-            stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new(bytes: 0), new()));
+        var node = Raft.Boot(new(1), ClusterConfiguration.Of(1), ProtocolOptions.Default, PersistentState.Empty, startId: 1).State;
+        var checks = new ReplicaChecks(() => node, storage, requests, progress, TimeEnvironment.Virtual, report: _ => { });
+        var keys = new KeyMemory<RaftResult>(Limits.Default.IdempotencyLimit, new(bytes: 0), new());
+        var applier = new EntryApplier<Arr<string>>(stateMachine, requests, states, progress, scheduler, feed: null, keys, checks);
         var dryRuns = new UpgradeDryRuns(snapshotScheduler, scheduler, report: _ => { });
-        return new(new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, dryRuns);
+        var replica = new Replica(requests, applier);
+        var surveyor = new StateSurveyor(replica, scheduler, snapshotScheduler, surveys.Add, storesDigests: false);
+        return new(replica, storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, dryRuns, checks, surveyor);
     }
 
     private void Run(ListStateMachine stateMachine)

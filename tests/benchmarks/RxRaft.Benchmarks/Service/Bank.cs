@@ -39,6 +39,9 @@ internal sealed class Bank : RaftStateMachine<Accounts>
             .ChangedBy((Deposit deposit) => [deposit.Account])
             .ChangedBy((Deposit deposit) => [deposit.Account], keyOf: _ => BonusAccount);
 
+    /// <summary>Another value makes another build of the same rules.</summary>
+    public int Release { get; init; }
+
     public override Accounts InitialState => new(ImmutableDictionary<string, long>.Empty);
 
     private static long GetBalance(Accounts state, string name) => state.Balances.GetValueOrDefault(name);

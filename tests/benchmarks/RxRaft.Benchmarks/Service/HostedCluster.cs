@@ -30,6 +30,9 @@ internal sealed class HostedCluster<TState> : HostCluster
     /// <summary>Whether the nodes record their inputs.</summary>
     public bool HasJournals { get; init; }
 
+    /// <summary>What nodes run that start from now on; by default the state machine of the first start.</summary>
+    public RaftStateMachine<TState>? NextRelease { get; set; }
+
     /// <summary>Starts the nodes, and waits until each of them serves.</summary>
     public override async Task StartAll(params string[] options)
     {
@@ -60,7 +63,7 @@ internal sealed class HostedCluster<TState> : HostCluster
     protected override IHost CreateHost(string[] arguments)
     {
         var builder = ServiceProcess.CreateBuilder(arguments);
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(machine).ServeClients();
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(NextRelease ?? machine).ServeClients();
         return builder.Build();
     }
 

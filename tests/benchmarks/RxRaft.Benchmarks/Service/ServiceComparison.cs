@@ -107,6 +107,15 @@ internal static class ServiceComparison
             await MeasureAsync("RxRaft, the bank with a journal", () => node.ProposeAsync(Deposit.Draw(), token), duration);
         }
 
+        await using (var mixed = new HostedCluster<Accounts>(new Bank()))
+        {
+            await mixed.StartAll();
+            mixed.NextRelease = new Bank { Release = 2 };
+            await mixed.RestartFollowerAsync();
+            var node = mixed.LeaderClient;
+            await MeasureAsync("RxRaft, the bank with two builds", () => node.ProposeAsync(Deposit.Draw(), token), duration);
+        }
+
         // Last, because the keys stay in the state.
         await MeasureAsync("RxRaft, the bank with idempotency keys",
             () => leader.ProposeAsync(Deposit.Draw(), $"{Guid.NewGuid()}", token), duration);

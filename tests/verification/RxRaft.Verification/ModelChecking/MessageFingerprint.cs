@@ -28,6 +28,8 @@ internal static class MessageFingerprint
                 digest.StateMachines.Fold(
                     fingerprint.AddWord(29UL).AddWord(digest.LastApplied.Index.Value),
                     (sum, machine) => sum.AddWord(machine.Contract).AddWord(machine.Schema).AddWord(machine.Value).AddWord(machine.Data)),
+            RaftMessage.CompareResults or RaftMessage.CompareResultsReply or RaftMessage.ShareResults =>
+                throw Unreachable.Case(message),        // the nodes of the model have no builds
             RaftMessage.ReadIndex m => fingerprint.AddWord(10UL).AddWord(m.Round.Value),
             RaftMessage.ReadIndexReply m => fingerprint.AddWord(11UL).AddWord(m.Round.Value)
                 .AddWord(m.Index.Match(index => index.Value + 1, () => 0UL)),

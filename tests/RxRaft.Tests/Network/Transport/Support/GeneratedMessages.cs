@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 using CsCheck;
 using static RxRaft.Protocol.RaftMessage;
@@ -14,7 +15,11 @@ internal static class GeneratedMessages
     public static readonly Gen<LogIndex> Index = Number.Select(value => new LogIndex(value));
 
     public static readonly Gen<StateDigest> Digest = Gen.Select(Index, Gen.ULong.Array[5], (index, numbers) => new StateDigest(
-        new(new(numbers[0]), index), Seq1(new StateMachineDigest("locks", numbers[1], numbers[2], numbers[3], numbers[4]))));
+        new(new(numbers[0]), index),
+        Seq1(new StateMachineDigest("locks", numbers[1], numbers[2], numbers[3], numbers[4]) { Content = ~numbers[4] })));
+
+    public static readonly Gen<IReadOnlyList<ResultDigest>> Results = Gen.UInt.Array[1, 20].Select(values =>
+        values.Select((value, position) => new ResultDigest(new(1 + 300 * (ulong)position), value)).ToValueList());
     public static readonly Gen<LogPosition> Position = Gen.Select(Term, Index, (term, index) => new LogPosition(term, index));
     public static readonly Gen<RequestId> Request =
         Gen.Select(Number, Number, (session, sequence) => new RequestId(new(session), sequence));
@@ -166,6 +171,9 @@ internal static class GeneratedMessages
         Gen.Select(Term, Round, Leases, (term, round, leases) =>
             (RaftMessage)new TimeoutNow(term, round) { Leases = leases, IsAutomatic = round.Value % 2 == 1 }),
         Gen.Select(Term, Digest, (term, digest) => (RaftMessage)new ReportDigest(term, digest)),
+        Gen.Select(Term, Position, Results, (term, committed, results) => (RaftMessage)new CompareResults(term, committed, results)),
+        Gen.Select(Term, Results, (term, results) => (RaftMessage)new CompareResultsReply(term, results)),
+        Gen.Select(Term, Gen.UInt, Results, (term, build, results) => (RaftMessage)new ShareResults(term, build, results)),
         Gen.Select(Term, Gen.Long[0, long.MaxValue], (term, ticks) => (RaftMessage)new ReadClock(term, new(new(ticks)))),
         Gen.Select(Term, Gen.Long[0, Payload.Command.MaxWallClock], (term, number) =>
             (RaftMessage)new ReadClockReply(term, new(new(number / 2)), number) { IsOutvoted = number % 2 == 1 }),
