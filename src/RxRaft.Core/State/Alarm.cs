@@ -56,10 +56,10 @@ public sealed record AlarmKind(string Name)
     /// Look for a rule that has changed without a feature level, different versions of the .NET runtime, an <c>Apply</c> that is not
     /// deterministic, or a serializer that loses data. A node whose stored data differs from that of a majority of the voters also stops
     /// applying: follow the steps for its alarm <c>ApplyStopped</c>. If no state has a majority, no node gives answers: roll back, or
-    /// choose the state to keep. Run <c>rxraft snapshot</c> and <c>rxraft backup --stale</c> with the <c>--url</c> of its node, and restore
-    /// that backup. In all other cases, correct the cause, and read the states to find the right one. Make a node with that state the
-    /// leader, and run <c>rxraft snapshot</c> with its <c>--url</c>. Then replace the others like lost disks, one at a time. The alarm ends
-    /// at the first check at which the nodes agree.
+    /// choose the state to keep. Run <c>rxraft snapshot</c> and <c>rxraft backup FILE --stale</c> with the <c>--url</c> of its node, before
+    /// any restart, and restore that backup. In all other cases, correct the cause, and read the states to find the right one. Make a node
+    /// with that state the leader, and run <c>rxraft snapshot</c> with its <c>--url</c>. Then replace the others like lost disks, one at a
+    /// time. The alarm ends at the first check at which the nodes agree.
     /// </remarks>
     public static readonly AlarmKind StateDiverged = new(nameof(StateDiverged));
 

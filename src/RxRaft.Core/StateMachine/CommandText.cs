@@ -1,4 +1,3 @@
-using System.Linq;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
@@ -36,9 +35,13 @@ internal static class CommandText
             : FindOwnText(serializer, bytes) ?? "0x" + Convert.ToHexStringLower(bytes.Span[..Math.Min(bytes.Length, MaxLength)]));
 
     /// <summary>Shortens a text and removes control characters. It may come from a client, which must not forge lines of the log.</summary>
-    public static string ToOneLine(string text) =>
-        string.Concat(text.Take(MaxLength).Select(character => char.IsControl(character) ? ' ' : character))
-        + (text.Length > MaxLength ? "..." : "");
+    public static string ToOneLine(string text)
+    {
+        var line = text.ToCharArray(0, Math.Min(text.Length, MaxLength));
+        for (var i = 0; i < line.Length; i++)
+            if (char.IsControl(line[i])) line[i] = ' ';
+        return new string(line) + (text.Length > MaxLength ? "..." : "");
+    }
 
     private static string? FindOwnText<TCommand>(ISerializer<TCommand> serializer, ReadOnlyMemory<byte> bytes)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis.Operations;
@@ -73,7 +74,7 @@ internal static class ParsedTimes
         return zones.Count == 1 ? zones[0] : zones.Contains(Zone.Unknown) ? Zone.Unknown : Zone.Either;
     }
 
-    private static IEnumerable<IOperation> GetItems(IOperation formats) => formats switch
+    private static ImmutableArray<IOperation> GetItems(IOperation formats) => formats switch
     {
         ICollectionExpressionOperation collection => collection.Elements,
         IArrayCreationOperation { Initializer: { } initializer } => initializer.ElementValues,

@@ -247,7 +247,7 @@ internal static class StateChecks
         $"The state of {state.Self} differs from that of {TextFormat.Nodes(state.StateCheck.Different)} after the same commands"
         + (state.StateCheck.HasNoMajority
             ? ". No state has a majority, so the node gives no answers. Roll back a changed rule, or choose the state to keep: "
-                + "run 'rxraft snapshot' and 'rxraft backup --stale' for that node, and restore the backup with a deterministic Apply"
+                + "run 'rxraft snapshot' and 'rxraft backup FILE --stale' for that node, and restore it with a deterministic Apply"
             : ": roll back a change of Apply that has no feature level, use one version of the .NET runtime, "
                 + "or make Apply deterministic and the state serializer complete; then replace the nodes that still have the wrong state");
 
