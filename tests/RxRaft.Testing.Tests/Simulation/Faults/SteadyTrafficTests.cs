@@ -170,7 +170,7 @@ public sealed class SteadyTrafficTests
         Action cause = kind.Name switch
         {
             nameof(AlarmKind.IdentityRejected) => () => cluster.Redeploy(node, () => cluster.WipeStorage(node)),
-            nameof(AlarmKind.StateDiverged) => () => Deploy(new(count => count + 2)),
+            nameof(AlarmKind.StateDiverged) => () => Deploy(new(count => count + (count < 30 ? 1 : 2))),       // after its replay
             nameof(AlarmKind.ApplyStopped) => () => Deploy(new(_ => throw new TypeLoadException())),
             nameof(AlarmKind.StateMachineStalled) => () => cluster.FreezeStateMachine(node, Forever),
             nameof(AlarmKind.MemberUnreachable) => () => cluster.PowerOff(cluster.Leader!.Value),
