@@ -202,19 +202,34 @@ public closed record Input
 
     /// <summary>The state machine holds results for clients. It reports no others before an <see cref="Effect.ReleaseResults"/>.</summary>
     /// <param name="Results">Their digests, in the order of the log. At least one.</param>
-    public sealed record ResultsHeld(IReadOnlyList<ResultDigest> Results) : Input;
+    public sealed record ResultsHeld(IReadOnlyList<ResultDigest> Results) : Input
+    {
+        /// <inheritdoc cref="ResultsHeld" path="/param[@name='Results']"/>
+        public IReadOnlyList<ResultDigest> Results { get; init => field = value.ToValueList(); } = Results.ToValueList();
+    }
 
     /// <summary>The state machine has completed an <see cref="Effect.ReadResults"/>.</summary>
     /// <param name="Peer">The node that has asked.</param>
     /// <param name="OfPeer">The digests of that node.</param>
     /// <param name="Own">The digests of this node for the same entries.</param>
-    public sealed record ResultsRead(NodeId Peer, IReadOnlyList<ResultDigest> OfPeer, IReadOnlyList<ResultDigest> Own) : Input;
+    public sealed record ResultsRead(NodeId Peer, IReadOnlyList<ResultDigest> OfPeer, IReadOnlyList<ResultDigest> Own) : Input
+    {
+        /// <inheritdoc cref="ResultsRead" path="/param[@name='OfPeer']"/>
+        public IReadOnlyList<ResultDigest> OfPeer { get; init => field = value.ToValueList(); } = OfPeer.ToValueList();
+
+        /// <inheritdoc cref="ResultsRead" path="/param[@name='Own']"/>
+        public IReadOnlyList<ResultDigest> Own { get; init => field = value.ToValueList(); } = Own.ToValueList();
+    }
 
     /// <summary>The storage has completed an <see cref="Effect.ReadStoredResults"/>.</summary>
     /// <param name="Peer">The node that will get the digests.</param>
     /// <param name="Build">The build that has computed them.</param>
     /// <param name="Results">The digests, in the order of the log. At least one.</param>
-    public sealed record StoredResultsRead(NodeId Peer, uint Build, IReadOnlyList<ResultDigest> Results) : Input;
+    public sealed record StoredResultsRead(NodeId Peer, uint Build, IReadOnlyList<ResultDigest> Results) : Input
+    {
+        /// <inheritdoc cref="StoredResultsRead" path="/param[@name='Results']"/>
+        public IReadOnlyList<ResultDigest> Results { get; init => field = value.ToValueList(); } = Results.ToValueList();
+    }
 
     /// <inheritdoc cref="Reason.ResultDiffers"/>
     public sealed record ResultDiffers(string Problem) : Input;
