@@ -50,9 +50,11 @@ internal sealed class Customers(Deployment deployment, Mailbox mailbox, Release 
     }
 
     /// <summary>Sends a command that the sender understands in another way than the majority, which decides what it means.</summary>
+    /// <remarks>If its result differs too, the sender withholds it, and stops.</remarks>
     public void SendAmbiguous(Caller caller)
     {
-        Send(caller, caller.Release.AddedRequests.Concat(caller.Release.Requests).First());
+        var failure = Record.Exception(() => Send(caller, caller.Release.AddedRequests.Concat(caller.Release.Requests).First()));
+        Assert.True(failure is null or RaftRequestException { Failure: RequestFailure.Unknown }, $"{failure}");
         Acknowledge(active.Requests[0].Predict(active.Level));
     }
 
