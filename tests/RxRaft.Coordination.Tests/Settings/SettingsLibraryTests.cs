@@ -8,7 +8,6 @@ using Microsoft.FeatureManagement;
 using Polly;
 using Polly.CircuitBreaker;
 using Polly.Registry;
-using RxRaft.Testing;
 using Serilog;
 using Serilog.Events;
 

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Configuration;
-using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 

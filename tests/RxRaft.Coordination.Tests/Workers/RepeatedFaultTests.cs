@@ -1,6 +1,5 @@
 using System.IO;
 using System.Linq;
-using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 

@@ -2,7 +2,6 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Linq;
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 

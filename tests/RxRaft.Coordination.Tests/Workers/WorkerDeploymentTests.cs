@@ -1,7 +1,6 @@
 using System.Linq;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 

@@ -1,5 +1,3 @@
-using RxRaft.Testing;
-
 namespace RxRaft.Coordination;
 
 /// <summary>Logs of earlier releases must give the same owners and jobs. So a changed rule or stored type needs a level.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Generic;
 using System.Linq;
-using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 

@@ -1,5 +1,3 @@
-using RxRaft.Testing;
-
 namespace RxRaft.Coordination;
 
 /// <summary>A job moves at random between a replica that has daylight saving time, and one that has a fixed offset.</summary>

@@ -1,7 +1,6 @@
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 

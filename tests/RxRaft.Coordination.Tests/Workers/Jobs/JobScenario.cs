@@ -3,7 +3,6 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 

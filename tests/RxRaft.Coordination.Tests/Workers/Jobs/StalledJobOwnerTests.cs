@@ -3,7 +3,6 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Reactive.Testing;
-using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 

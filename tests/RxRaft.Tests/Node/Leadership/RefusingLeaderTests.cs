@@ -3,7 +3,7 @@ using static System.TimeSpan;
 namespace RxRaft.Tests;
 
 /// <summary>Leaders that refuse connections, dead or alive. Election timeouts are 1 to 2 s, and a message takes up to 2 ms.</summary>
-public sealed class RefusedConnectionTests
+public sealed class RefusingLeaderTests
 {
     [Theory]
     [InlineData(3, 0)]

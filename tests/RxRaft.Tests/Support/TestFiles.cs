@@ -7,5 +7,5 @@ internal static class TestFiles
 {
     /// <summary>Returns the full path of a source directory.</summary>
     /// <param name="relativePath">The path relative to this project.</param>
-    public static string GetDirectory(string relativePath) => Path.Combine(SourceTree.Root, "tests", "RxRaft.Testing.Tests", relativePath);
+    public static string GetDirectory(string relativePath) => Path.Combine(SourceTree.Root, "tests", "RxRaft.Tests", "Testing", relativePath);
 }

@@ -2,7 +2,6 @@ using System.IO;
 using System.Linq;
 using System.Reactive.Concurrency;
 using Microsoft.Reactive.Testing;
-using RxRaft.Recording;
 using RxRaft.Testing;
 using static RxRaft.TestSupport.ServiceCluster;
 
