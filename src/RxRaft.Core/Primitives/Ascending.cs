@@ -7,7 +7,7 @@ namespace RxRaft.Protocol;
 /// <summary>The order and the equality of .NET, as a type class for the collections of LanguageExt.</summary>
 /// <remarks>
 /// Without a type class, LanguageExt scans all its own types and those of the program when it first compares or hashes any value.
-/// That takes 0.6 s and 50 MB: see findings/languageext-scans-all-types-at-first-comparison.sh. It happens in every <c>Map</c> and
+/// That takes 0.6 s and 50 MB: see tests/findings/languageext-scans-all-types-at-first-comparison.sh. It happens in every <c>Map</c> and
 /// <c>Set</c>, and in the equality of an <c>Option</c> or <c>Seq</c>, also as a member of a record. TypeScanTests guards against that.
 /// </remarks>
 [Experimental("RXRAFT001")]

@@ -119,7 +119,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
             if (!isShared) opening = (OpenSession(deadline), deadline);
 
             // A task for each caller: .NET 11 continues only the first await of a task at once, and the others on the thread pool, out of
-            // virtual time (findings/dotnet-continues-only-one-await-inline.sh).
+            // virtual time (tests/findings/dotnet-continues-only-one-await-inline.sh).
             return opening!.Value.Attempt
                 .ContinueWith(opened => opened, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default)
                 .Unwrap().WaitAsync(cancellationToken);

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace RxRaft.Hosting.Queries;
 
 /// <summary>A static query or filter must not keep a stopped node alive. A node must not keep a filter that nobody uses.</summary>
-/// <remarks>A weak table of .NET 11 does not ensure that: see findings/dotnet-weak-table-outlives-its-owner.sh.</remarks>
+/// <remarks>A weak table of .NET 11 does not ensure that: see tests/findings/dotnet-weak-table-outlives-its-owner.sh.</remarks>
 public sealed class QueryMemoryTests
 {
     [Fact]

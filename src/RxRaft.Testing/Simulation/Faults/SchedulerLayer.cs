@@ -33,7 +33,7 @@ internal abstract class SchedulerLayer(IScheduler inner) : IVirtualScheduler, IS
 
     /// <remarks>
     /// Without this, System.Reactive 7.0.0 keeps the timer in a static event until it is disposed. A killed process disposes nothing, so
-    /// its whole simulation would stay in memory (findings/rx-interval-keeps-virtual-scheduler-alive.sh).
+    /// its whole simulation would stay in memory (tests/findings/rx-interval-keeps-virtual-scheduler-alive.sh).
     /// </remarks>
     public virtual IDisposable SchedulePeriodic<TState>(TState state, TimeSpan period, Func<TState, TState> action)
     {

@@ -6,7 +6,7 @@ namespace RxRaft;
 /// <summary>Cancels the tokens of lost leases, whose callbacks are code of the application.</summary>
 /// <remarks>
 /// A blocked thread pool is a common cause of a loss. Callbacks, and so linked tokens, would then wait there while another process gets
-/// the lease (.NET 11: findings/dotnet-cancelasync-delays-linked-tokens.sh). The thread of the timers cannot run them either, because
+/// the lease (.NET 11: tests/findings/dotnet-cancelasync-delays-linked-tokens.sh). The thread of the timers cannot run them either, because
 /// one that blocks would delay other timers.
 /// </remarks>
 internal static class LostTokens

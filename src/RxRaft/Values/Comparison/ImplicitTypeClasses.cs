@@ -26,7 +26,7 @@ internal static class ImplicitTypeClasses
                 + $"name it, as in Set<{type.Name}, {key.Name}>, or remove it"));
 
     /// <summary>Makes LanguageExt search the assemblies now if a state needs that. In a command, it would look like a stall.</summary>
-    /// <remarks>It takes about a second, once: see findings/languageext-scans-all-types-at-first-comparison.sh.</remarks>
+    /// <remarks>It takes about a second, once: see tests/findings/languageext-scans-all-types-at-first-comparison.sh.</remarks>
     public static void Prepare(Type state)
     {
         if (DeclaredPart.FindAll(state, "state").Exists(part => AreUsedBy(part.Type))) _ = Some(1) == Some(2);

@@ -22,7 +22,9 @@ internal static class ValueDifference
         ValueDigest.ComputeForContent(expected) == ValueDigest.ComputeForContent(actual) ? null : Locate(expected, actual, path).Path;
 
     /// <summary>Returns whether the values' own <c>Equals</c>, which may leave out a cache, calls them equal and can be believed.</summary>
-    /// <remarks>In LanguageExt.Core 4.4.9 all failed <c>Fin</c> are equal (findings/languageext-failed-fins-are-all-equal.sh).</remarks>
+    /// <remarks>
+    /// In LanguageExt.Core 4.4.9 all failed <c>Fin</c> are equal (tests/findings/languageext-failed-fins-are-all-equal.sh).
+    /// </remarks>
     public static bool AreDeclaredEqual<T>(T first, T second) =>
         EqualityComparer<T>.Default.Equals(first, second) && !MayContainFin(first is RaftResult typed ? typed.Value : first);
 
