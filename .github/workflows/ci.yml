@@ -84,12 +84,9 @@ jobs:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - run: dotnet build -c Release
       - name: Run the fast and the integration tests of all projects, also those of the samples and the pages
-        shell: bash
-        run: |
-          for project in tests/*.Tests; do
-            [ "$project" = tests/RxRaft.Browser.Tests ] ||
-              dotnet test "$project" -c Release --no-build --filter 'Category!=Slow&Category!=Redis&Category!=Postgres'
-          done
+        env:
+          RXRAFT_TESTS: all
+        run: dotnet test -c Release --no-build --filter 'Category!=Slow&Category!=Redis&Category!=Postgres'
       - run: dotnet pack -c Release
       - name: Check that no lock file has changed
         run: git diff --exit-code

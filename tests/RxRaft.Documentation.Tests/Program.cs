@@ -5,10 +5,11 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RxRaft;
-using Xunit.Runner.InProc.SystemConsole;
+using RxRaft.TestSupport;
 
 // An assembly has only one entry point, and both xunit and WebApplicationFactory start it.
-if (!args.Any(argument => argument.StartsWith("--applicationName=", StringComparison.Ordinal))) return await ConsoleRunner.Run(args);
+if (!args.Any(argument => argument.StartsWith("--applicationName=", StringComparison.Ordinal)))
+    return await TestProgram.RunAsync(args);
 
 // The application of WebApplicationFactoryExamples. Each of these settings alone would spoil a test.
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });

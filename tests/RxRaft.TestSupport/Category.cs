@@ -2,7 +2,7 @@ namespace RxRaft.TestSupport;
 
 /// <summary>
 /// Marks tests that <c>dotnet test</c> runs only with <c>RXRAFT_TESTS=all</c>, or if a filter selects them:
-/// <c>[Trait(Category.Name, Category.Slow)]</c>. The default filter is in tests/Directory.Build.props.
+/// <c>[Trait(Category.Name, Category.Slow)]</c>. The default filter is in tests/fast.testconfig.json.
 /// </summary>
 public static class Category
 {

@@ -3,7 +3,6 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Xunit.Runner.InProc.SystemConsole;
 
 namespace RxRaft.DistributedLock;
 
@@ -18,7 +17,7 @@ internal static class StarvedHolder
 
     public static int Main(string[] arguments)
     {
-        if (arguments is not [Command, .. var options]) return ConsoleRunner.Run(arguments).GetAwaiter().GetResult();
+        if (arguments is not [Command, .. var options]) return TestProgram.RunAsync(arguments).GetAwaiter().GetResult();
 
         Hold(options);
         return 0;
