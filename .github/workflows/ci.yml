@@ -12,25 +12,28 @@ concurrency:
 jobs:
   run:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           fetch-depth: 0                                    # .ci/previous-packages builds the previous release
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.100                          # the SDK of the lock files, see CONTRIBUTING.md
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet     # apart from the newer SDKs of the runner
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/rxraft
           key: previous-packages-${{ hashFiles('Directory.Build.*', '.ci/previous-packages') }}     # these name the commit and the SDK
+      - uses: mamba-org/setup-micromamba@v3                 # .ci/lint gets its linters with it
+        with:
+          init-shell: none
       - run: .ci/run
       - name: Keep the recordings of failed simulations
         if: failure()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: swarm
           path: artifacts/swarm
@@ -41,15 +44,15 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.100
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
         with:
           version: v4.2.0
       - uses: helm/kind-action@v1
@@ -74,10 +77,10 @@ jobs:
     env:
       DOTNET_ROLL_FORWARD: LatestMajor                      # setup-dotnet may add an older runtime
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.x
         env:

@@ -21,13 +21,13 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates curl git libicu72 procps \
             libfaketime gcc libc6-dev musl qemu-user nftables iproute2 bubblewrap python3 openssl
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.100                          # the SDK of the lock files, see CONTRIBUTING.md
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"   # it belongs to another user than root
@@ -35,7 +35,7 @@ jobs:
         timeout-minutes: 330    # ends before the job does, so that the results so far are kept
       - name: Keep the results, and the recordings of failed simulations
         if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: nightly
           path: |

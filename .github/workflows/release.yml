@@ -14,7 +14,7 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           fetch-depth: 0                                    # .ci/previous-packages builds the previous release
@@ -22,11 +22,14 @@ jobs:
         run: |
           mkdir "$RUNNER_TEMP/release"
           .ci/release-notes "$GITHUB_REF_NAME" > "$RUNNER_TEMP/release/notes.md"
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.100                          # the SDK of the lock files, see CONTRIBUTING.md
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet     # apart from the newer SDKs of the runner
+      - uses: mamba-org/setup-micromamba@v3                 # .ci/lint gets its linters with it
+        with:
+          init-shell: none
       - run: .ci/run
       - run: .ci/pack "$RUNNER_TEMP/release/packages"
       - name: Build the images and the chart
@@ -44,7 +47,7 @@ jobs:
           docker save --output "$release/images.tar" "$IMAGE_PREFIX/rxraft-server:$version" "$IMAGE_PREFIX/rxraft:$version"
           sed -i "s|repository: |&$IMAGE_PREFIX/|" src/chart/values.yaml
           helm package src/chart --version "$version" --app-version "$version" --destination "$release"
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: ${{ runner.temp }}/release
@@ -56,10 +59,10 @@ jobs:
     timeout-minutes: 15
     environment: release
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           name: release
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.x
       # The symbols are pushed with their packages. Duplicates are skipped, so that the job can be repeated after a failure.
@@ -78,7 +81,7 @@ jobs:
     timeout-minutes: 15
     environment: release
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - name: Push the images
@@ -100,7 +103,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - name: Create the release on GitHub

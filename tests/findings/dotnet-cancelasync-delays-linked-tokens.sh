@@ -50,5 +50,5 @@ END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
 dotnet bin/Release/net11.0/linked.dll | tee output.txt
-grep -qx 'pool busy: source cancelled True, linked token cancelled False' output.txt &&
-    grep -qx 'pool free: source cancelled True, linked token cancelled True' output.txt || { echo "the behaviour has changed"; exit 1; }
+grep -qx 'pool busy: source cancelled True, linked token cancelled False' output.txt || { echo "the behaviour has changed"; exit 1; }
+grep -qx 'pool free: source cancelled True, linked token cancelled True' output.txt || { echo "the behaviour has changed"; exit 1; }

@@ -47,5 +47,5 @@ END
 dotnet build -c Release --verbosity quiet --nologo > build.txt || { cat build.txt; exit 2; }
 
 dotnet bin/Release/net11.0/inline.dll | tee output.txt
-grep -qx 'await: same thread, thread pool, thread pool' output.txt &&
-    grep -qx 'ContinueWith: same thread, same thread, same thread' output.txt || { echo "the behaviour has changed"; exit 1; }
+grep -qx 'await: same thread, thread pool, thread pool' output.txt || { echo "the behaviour has changed"; exit 1; }
+grep -qx 'ContinueWith: same thread, same thread, same thread' output.txt || { echo "the behaviour has changed"; exit 1; }
