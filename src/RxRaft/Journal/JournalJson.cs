@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.IO;
 using System.Linq;
 using System.Text.Json;
@@ -44,9 +43,10 @@ internal static class JournalJson
 
     public static JsonSerializerOptions CreateOptions(IJsonTypeInfoResolver contracts) => new()
     {
-        TypeInfoResolver = contracts.WithAddedModifier(RequireStoredProperties).WithAddedModifier(AddCases),
+        TypeInfoResolver = contracts.WithAddedModifier(RequireStoredProperties).WithAddedModifier(RemoveBinaryCases),
         Converters = { new LanguageExtConverters(), new LogConverter(), new ConfigurationConverter() },
         IncludeFields = true,       // for tuples
+        InferClosedTypePolymorphism = true,     // the cases of a union, such as Role, are stored under their names
         RespectNullableAnnotations = true,
     };
 
@@ -58,15 +58,12 @@ internal static class JournalJson
         foreach (var property in contract.Properties) property.IsRequired = property.ShouldSerialize is null;
     }
 
-    /// <summary>Adds the cases of a closed union, such as <see cref="Role"/>, under their names.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.GeneratedList)]
-    private static void AddCases(JsonTypeInfo contract)
+    /// <summary>Removes the frequent inputs, which <see cref="StepWriter"/> encodes itself.</summary>
+    private static void RemoveBinaryCases(JsonTypeInfo contract)
     {
-        if (contract is not { Kind: JsonTypeInfoKind.Object, Type.IsAbstract: true }) return;
+        if (contract.PolymorphismOptions?.DerivedTypes is not { } cases) return;
 
-        contract.PolymorphismOptions = new();
-        foreach (var type in contract.Type.GetNestedTypes().Where(type => type.BaseType == contract.Type && !StepWriter.IsBinary(type)))
-            contract.PolymorphismOptions.DerivedTypes.Add(new(type, type.Name));
+        foreach (var binary in cases.Where(listed => StepWriter.IsBinary(listed.DerivedType)).ToList()) cases.Remove(binary);
     }
 
     /// <param name="Size">The sum of <see cref="LogEntry.Size"/> up to the base.</param>
