@@ -142,7 +142,7 @@ internal static class StateMachineValidation
     {
         var types = contract.AllParts.Select(part => part.Type).Where(type => type?.Declaration is not null)
             .ToLookup(type => type!.Form == ContractForm.Scalar, type => type!.Declaration!);
-        return types[true].SelectMany(SchemaDigest.FindTypes)
+        return types[true].SelectMany(DeclaredPart.FindPossibleTypes)
             .FirstOrDefault(type => ContractReader.DeclaresLevels(type) && !types[false].Any(type.IsAssignableFrom));
     }
 
@@ -152,7 +152,7 @@ internal static class StateMachineValidation
         var compared = machine.GetComparedValue(machine.InitialState)?.GetType() ?? typeof(TState);
         var ofCommands = machine.Commands.Kinds.SelectMany(kind => new[] { kind.Type, kind.ResultType });
         Type[] roots = [typeof(TState), compared, .. ofCommands];
-        var types = roots.SelectMany(SchemaDigest.FindTypes).ToList();
+        var types = roots.SelectMany(DeclaredPart.FindPossibleTypes).ToList();
         if (ImplicitTypeClasses.FindProblems(types, machine.ApplicationType.Assembly).FirstOrDefault() is { } problem)
             throw new ArgumentException(problem);
 

@@ -20,16 +20,14 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
 
     private static readonly ConcurrentDictionary<(Type, Assembly), Type[]> DerivedTypes = new();
 
+    /// <summary>Whether the value is declared to have this part. Others are only possible, such as an unlisted derived type.</summary>
+    private bool IsCertain { get; init; } = true;
+
     /// <summary>Returns a value and all its parts, the outer ones first. The parts of a type are listed only at its first place.</summary>
-    public static List<DeclaredPart> FindAll(Type type, string path)
-    {
-        var visited = new System.Collections.Generic.HashSet<Type>();
-        List<DeclaredPart> parts = [new(path, type, Member: null, IsFixed: true)];
-        for (int level = 0, next = 0; level < MaxLevels; level++)
-            for (var end = parts.Count; next < end; next++)
-                if (visited.Add(parts[next].Type)) parts.AddRange(parts[next].GetParts());
-        return parts;
-    }
+    public static List<DeclaredPart> FindAll(Type type, string path) => Walk(type, path, part => part.IsCertain);
+
+    /// <summary>Returns a type and all types that it can contain, also by derivation or in the fields of a library's base class.</summary>
+    public static IEnumerable<Type> FindPossibleTypes(Type type) => Walk(type, path: "", _ => true).Select(part => part.Type).Distinct();
 
     /// <summary>Returns the types of an assembly that derive from a type or implement it.</summary>
     /// <remarks>A generic one counts only as a case of a generic class, with the type arguments of that class.</remarks>
@@ -62,30 +60,52 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
     }
 
     /// <summary>Returns the derived types that are declared beside a type. For commands, that is beside their state.</summary>
-    public static Type[] FindDerivedTypes(Type type) =>
+    private static Type[] FindDerivedTypes(Type type) =>
         FindDerivedTypes(type, (ValueShape.IsOneOf(type, typeof(ICommand<>)) ? type.GenericTypeArguments[0] : type).Assembly);
 
     /// <summary>Returns whether the fields of a type say nothing about its data, so that only its type arguments count.</summary>
-    public static bool IsOpaque(Type type) =>
+    private static bool IsOpaque(Type type) =>
         ValueShape.IsLibraryType(type) || ScalarDigests.IsKnownById(type) || type == typeof(RaftResult);
+
+    private static List<DeclaredPart> Walk(Type type, string path, Func<DeclaredPart, bool> isIncluded)
+    {
+        var visited = new System.Collections.Generic.HashSet<Type>();
+        List<DeclaredPart> parts = [new(path, type, Member: null, IsFixed: true)];
+        for (int level = 0, next = 0; level < MaxLevels; level++)
+            for (var end = parts.Count; next < end; next++)
+                if (visited.Add(parts[next].Type)) parts.AddRange(parts[next].GetParts().Where(isIncluded));
+        return parts;
+    }
+
+    /// <summary>Those of the base types include the items of a collection from which the type is derived.</summary>
+    private static Type[] GetTypeArguments(Type? type) =>
+        type is null ? [] : [.. type.GenericTypeArguments, .. GetTypeArguments(type.BaseType)];
 
     private IEnumerable<DeclaredPart> GetParts()
     {
-        if (IsOpaque(Type))
-        {
-            var items = Type.IsArray ? [Type.GetElementType()!] : Type.GenericTypeArguments;
-            return items.Select(item => new DeclaredPart($"{Path}[]", item, Member: null, IsFixed: false));
-        }
+        if (Type.IsArray) return [CreateItem(Type.GetElementType()!)];
+        if (IsOpaque(Type)) return Type.GenericTypeArguments.Select(CreateItem);
 
+        var items = GetTypeArguments(Type).Select(item => CreateItem(item) with { IsCertain = false });
+        return DataMember.FindAll(Type).Select(CreateMember).Concat(GetCases()).Concat(items);
+    }
+
+    private IEnumerable<DeclaredPart> GetCases()
+    {
         if (LanguageTypes.IsCSharpUnion(Type)) return LanguageTypes.GetUnionCases(Type).Select(CreateCase);
 
-        var members = DataMember.FindAll(Type)
-            .Where(member => !ValueShape.IsLibraryType(member.Field.DeclaringType!))
-            .Select(member => new DeclaredPart($"{Path}.{member.Name}", member.Field.FieldType, member, IsFixed));
         var listed = Type.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).Select(listing => listing.DerivedType).ToArray();
-        var cases = listed.Length == 0 && (Type.IsAbstract || LanguageTypes.IsFSharpUnion(Type)) ? FindDerivedTypes(Type) : listed;
-        return members.Concat(cases.Select(CreateCase));
+        var areAllCases = listed.Length == 0 && (Type.IsAbstract || LanguageTypes.IsFSharpUnion(Type));
+        var derived = FindDerivedTypes(Type).Select(type => CreateCase(type) with { IsCertain = areAllCases });
+        return listed.Select(CreateCase).Concat(derived);
     }
+
+    private DeclaredPart CreateMember(DataMember member) => new($"{Path}.{member.Name}", member.Field.FieldType, member, IsFixed)
+    {
+        IsCertain = !ValueShape.IsLibraryType(member.Field.DeclaringType!) && !LanguageTypes.IsCSharpUnion(Type),
+    };
+
+    private DeclaredPart CreateItem(Type type) => new($"{Path}[]", type, Member: null, IsFixed: false);
 
     private DeclaredPart CreateCase(Type type) => new($"({Path} as {type.Name})", type, Member: null, IsFixed: false);
 

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Linq;
-using System.Reflection;
-using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -18,17 +16,8 @@ internal static class SchemaDigest
 
     private static readonly ConcurrentDictionary<Type, ulong> Digests = new();
 
-    public static ulong Compute(Type type) =>
-        Digests.GetOrAdd(type, static root => FindTypes(root).Select(ComputeForDeclaration).Order().Aggregate(Version, StableHash.Add));
-
-    /// <summary>Returns a type and all types that it can contain.</summary>
-    public static IReadOnlyCollection<Type> FindTypes(Type root)
-    {
-        var types = new System.Collections.Generic.HashSet<Type> { root };
-        Type[] added = [root];
-        for (var level = 0; level < DeclaredPart.MaxLevels; level++) added = [.. added.SelectMany(GetContainedTypes).Where(types.Add)];
-        return types;
-    }
+    public static ulong Compute(Type type) => Digests.GetOrAdd(
+        type, static root => DeclaredPart.FindPossibleTypes(root).Select(ComputeForDeclaration).Order().Aggregate(Version, StableHash.Add));
 
     /// <summary>Returns the name and the number of each value.</summary>
     private static IEnumerable<string> DescribeEnum(Type type) => Enum.GetValuesAsUnderlyingType(type).Cast<object>()
@@ -37,15 +26,4 @@ internal static class SchemaDigest
     private static ulong ComputeForDeclaration(Type type) => StableHash.Compute(type.Name + string.Concat(type.IsEnum
         ? DescribeEnum(type).Select(value => $" {value}")
         : ValueShape.For(type).Members.Select(member => $" {member.Name}:{member.Type.Name}")));
-
-    private static IEnumerable<Type> GetContainedTypes(Type type) =>
-        type.IsArray ? [type.GetElementType()!]
-        : DeclaredPart.IsOpaque(type) ? type.GenericTypeArguments
-        : DataMember.FindAll(type).Select(member => member.Field.FieldType).Concat(GetTypeArguments(type))
-            .Concat(LanguageTypes.IsCSharpUnion(type) ? LanguageTypes.GetUnionCases(type) : DeclaredPart.FindDerivedTypes(type))
-            .Concat(type.GetCustomAttributes<JsonDerivedTypeAttribute>().Select(listed => listed.DerivedType));     // also generic ones
-
-    /// <summary>Those of the base types include the items of a collection from which the type is derived.</summary>
-    private static Type[] GetTypeArguments(Type? type) =>
-        type is null ? [] : [.. type.GenericTypeArguments, .. GetTypeArguments(type.BaseType)];
 }

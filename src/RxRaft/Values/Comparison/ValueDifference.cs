@@ -86,7 +86,7 @@ internal static class ValueDifference
         items.ExceptBy(others.Select(ValueDigest.Compute), ValueDigest.Compute);
 
     private static bool MayContainFin(object? value) => value is not null && ContainsFin.GetOrAdd(
-        value.GetType(), static type => SchemaDigest.FindTypes(type).Any(part => ValueShape.IsOneOf(part, typeof(Fin<>))));
+        value.GetType(), static type => DeclaredPart.FindPossibleTypes(type).Any(part => ValueShape.IsOneOf(part, typeof(Fin<>))));
 
     private static bool AreEqual(object? first, object? second) => ValueDigest.Compute(first) == ValueDigest.Compute(second);
 

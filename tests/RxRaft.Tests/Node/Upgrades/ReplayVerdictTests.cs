@@ -51,7 +51,8 @@ public sealed class ReplayVerdictTests
     }
 
     [Fact]
-    public void Types_of_a_state_include_its_generic_cases() => Assert.Contains(typeof(Noted), SchemaDigest.FindTypes(typeof(Outcome)));
+    public void Types_of_a_state_include_its_generic_cases() =>
+        Assert.Contains(typeof(Noted), DeclaredPart.FindPossibleTypes(typeof(Outcome)));
 
     [Fact]
     public void Order_of_a_hash_collection_is_no_difference()
