@@ -9,7 +9,7 @@ internal static class TestProgram
 {
     /// <remarks>The options of Microsoft.Testing.Platform begin with two hyphens, and those of xunit's own runner with one.</remarks>
     public static Task<int> RunAsync(string[] arguments) =>
-        Array.Exists(arguments, argument => argument.StartsWith("--", StringComparison.Ordinal))
+        System.Array.Exists(arguments, argument => argument.StartsWith("--", StringComparison.Ordinal))
             ? TestPlatformTestFramework.RunAsync(arguments, extensionRegistration: (_, _) => { })
             : ConsoleRunner.Run(arguments);
 }

@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Reactive.Testing;
 using RxRaft.EntityFrameworkCore;
+using Fence = RxRaft.EntityFrameworkCore.Fence;
 
 namespace RxRaft.DistributedLock;
 
