@@ -148,7 +148,7 @@ internal sealed class StateReader<TState>(StateMachineNode<TState> node) : State
 
     private RaftRequestException CreateStopped() => new(RequestFailure.Unavailable, $"{node.Id} has stopped");
 
-    private JsonObject Describe(FeedPosition position, AppliedCommand<RaftResult> applied)
+    private JsonObject Describe(FeedPosition position, AppliedCommand applied)
     {
         var line = new JsonObject
         {

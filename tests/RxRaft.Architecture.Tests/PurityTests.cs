@@ -23,7 +23,7 @@ public sealed class PurityTests
     /// only write and read snapshots.
     /// </summary>
     private static readonly Type[] Accumulators = System.Array.ConvertAll(
-        ["ReplicatedStateBuilder`2", "ActiveSession`1", "KeyTable`1", "IndexedKeyQueue`1", "StoredOutcomeFormat`1", "CountingWriter"],
+        ["ReplicatedStateBuilder`1", "ActiveSession", "KeyTable", "IndexedKeyQueue", "StoredOutcomeFormat", "CountingWriter"],
         name => Core.GetType($"RxRaft.Protocol.{name}", throwOnError: true)!);
 
     private static readonly Type[] AllowedTypes = [typeof(System.Threading.Tasks.Task<>), typeof(BrotliEncoder), typeof(BrotliDecoder)];

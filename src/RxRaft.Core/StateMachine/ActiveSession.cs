@@ -4,14 +4,14 @@ namespace RxRaft.Protocol;
 
 /// <summary>The session of the last applied command, in a mutable form that is fast while its next commands are applied.</summary>
 /// <remarks>
-/// New results are collected in a list, and merged into the immutable <see cref="SessionResults{TResult}"/> only when that is
+/// New results are collected in a list, and merged into the immutable <see cref="SessionResults"/> only when that is
 /// needed. By then the client has usually received most of the answers, and their results need not be stored.
 /// </remarks>
-internal sealed class ActiveSession<TResult>
+internal sealed class ActiveSession
 {
     // In ascending order, and above all merged results.
-    private readonly List<(ulong Sequence, RequestOutcome<TResult> Outcome)> newResults = [];
-    private SessionResults<TResult> mergedResults;
+    private readonly List<(ulong Sequence, RequestOutcome<RaftResult> Outcome)> newResults = [];
+    private SessionResults mergedResults;
     private LogIndex lastUsedIndex;
     private TimeSpan lastUsedTime;
     private TimeSpan lifetime;
@@ -31,7 +31,7 @@ internal sealed class ActiveSession<TResult>
     public ReadOnlyMemory<byte>? LastStreamCommand { get; set; }
 
     /// <summary>The current session as an immutable value.</summary>
-    public Session<TResult> Session => new(lastUsedIndex, MergeNewResults())
+    public StoredSession Session => new(lastUsedIndex, MergeNewResults())
     {
         NextSequence = nextSequence,
         Lifetime = lifetime,
@@ -41,7 +41,7 @@ internal sealed class ActiveSession<TResult>
 
     /// <param name="id">The id of the session.</param>
     /// <param name="session">A session whose lifetime has begun.</param>
-    public void Load(SessionId id, Session<TResult> session)
+    public void Load(SessionId id, StoredSession session)
     {
         (Id, lastUsedIndex, mergedResults, FirstUnanswered) =
             (id, session.LastUsedIndex, session.Results, session.Results.FirstUnanswered);
@@ -70,7 +70,7 @@ internal sealed class ActiveSession<TResult>
     }
 
     /// <summary>Returns the stored outcome of a command; null if there is none.</summary>
-    public RequestOutcome<TResult>? Find(ulong sequence) => sequence > lastSequence ? null : FindStored(sequence);
+    public RequestOutcome<RaftResult>? Find(ulong sequence) => sequence > lastSequence ? null : FindStored(sequence);
 
     /// <summary>Whether the session is ordered, and a command before this one was not applied or has failed.</summary>
     public bool IsEarly(ulong sequence) => nextSequence.IsSome && (ulong)nextSequence != sequence;
@@ -80,7 +80,7 @@ internal sealed class ActiveSession<TResult>
     /// <param name="sequence">The number of a command that has no result yet.</param>
     /// <param name="firstUnanswered">Its <see cref="Payload.Command.FirstUnanswered"/>.</param>
     /// <param name="outcome">Not stored if the sequence number is below <see cref="FirstUnanswered"/>.</param>
-    public void Add(LogIndex index, ulong sequence, ulong firstUnanswered, RequestOutcome<TResult> outcome)
+    public void Add(LogIndex index, ulong sequence, ulong firstUnanswered, RequestOutcome<RaftResult> outcome)
     {
         lastUsedIndex = index;
         if (firstUnanswered > FirstUnanswered) FirstUnanswered = firstUnanswered;
@@ -94,9 +94,10 @@ internal sealed class ActiveSession<TResult>
         if (newResults.Count > 0 && newResults[(newResults.Count - 1) / 2].Sequence < FirstUnanswered) RemoveAnswered();
     }
 
-    private RequestOutcome<TResult>? FindStored(ulong sequence) => MergeNewResults().Find(sequence).Case as RequestOutcome<TResult>;
+    private RequestOutcome<RaftResult>? FindStored(ulong sequence) => MergeNewResults().Find(sequence).Case as RequestOutcome<RaftResult>;
 
-    private void AddOutOfOrder(ulong sequence, RequestOutcome<TResult> outcome) => mergedResults = MergeNewResults().Add(sequence, outcome);
+    private void AddOutOfOrder(ulong sequence, RequestOutcome<RaftResult> outcome) =>
+        mergedResults = MergeNewResults().Add(sequence, outcome);
 
     private void RemoveAnswered()
     {
@@ -106,7 +107,7 @@ internal sealed class ActiveSession<TResult>
         newResults.RemoveRange(0, answeredCount);
     }
 
-    private SessionResults<TResult> MergeNewResults()
+    private SessionResults MergeNewResults()
     {
         RemoveAnswered();
         if (newResults.Count == 0) return mergedResults;

@@ -15,8 +15,8 @@ internal readonly record struct NamedStream(SessionId Session, long AppliedCount
 internal static class NamedStreams
 {
     /// <summary>Returns the sessions after a claim, and the number of applied commands or a rejection.</summary>
-    public static (SessionTable<TResult> Table, RequestOutcome<StreamProgress> Outcome) Claim<TResult>(
-        SessionTable<TResult> table, Payload.ClaimStream claim)
+    public static (SessionTable Table, RequestOutcome<StreamProgress> Outcome) Claim(
+        SessionTable table, Payload.ClaimStream claim)
     {
         var name = new StreamName(claim.Name);
         var stream = table.Streams.Find(name).IfNone(new NamedStream(SessionId.None, AppliedCount: 0));
@@ -30,7 +30,7 @@ internal static class NamedStreams
         var fenced = table.ById.Remove(stream.Session);
         if (claim.Forgets) return (table with { ById = fenced.Remove(claim.Session), Streams = table.Streams.Remove(name) }, success);
 
-        if (fenced.Find(claim.Session).Case is not Session<TResult> session)
+        if (fenced.Find(claim.Session).Case is not StoredSession session)
             return Reject(RejectionCause.SessionExpired, $"the cluster has dropped the new session of '{claim.Name}': run it again");
         if (session is not { Stream: null, NextSequence.Case: 1UL })
             return Reject(RejectionCause.InvalidRequest, $"the stream '{claim.Name}' needs an ordered session that is still unused");
@@ -44,17 +44,17 @@ internal static class NamedStreams
         };
         return (claimed, success);
 
-        (SessionTable<TResult>, RequestOutcome<StreamProgress>) Reject(RejectionCause cause, string reason) =>
+        (SessionTable, RequestOutcome<StreamProgress>) Reject(RejectionCause cause, string reason) =>
             (table, new RequestOutcome<StreamProgress>.Rejected(cause, reason));
     }
 
     /// <summary>Removes each <see cref="NamedStream.LastCommand"/>.</summary>
-    public static SessionTable<TResult> RemoveFingerprints<TResult>(SessionTable<TResult> table) => table with
+    public static SessionTable RemoveFingerprints(SessionTable table) => table with
     {
         Streams = table.Streams.Fold(table.Streams, (streams, name, stream) => streams.SetItem(name, stream with { LastCommand = 0 })),
     };
 
-    private static string DescribeLimit<TResult>(SessionTable<TResult> table, int limit)
+    private static string DescribeLimit(SessionTable table, int limit)
     {
         var oldest = (Name: "", Session: ulong.MaxValue);
         foreach (var (name, stream) in table.Streams)

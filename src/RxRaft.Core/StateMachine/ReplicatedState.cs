@@ -5,7 +5,7 @@ namespace RxRaft.Protocol;
 /// <param name="State">The state of the state machine.</param>
 /// <param name="Sessions">The client sessions.</param>
 /// <remarks>§5.1: this is the content of a snapshot. §6.3: the sessions are part of the replicated state.</remarks>
-internal sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TState State, SessionTable<TResult> Sessions)
+internal sealed record ReplicatedState<TState>(LogIndex LastApplied, TState State, SessionTable Sessions)
 {
     /// <summary>The feature level of the next command.</summary>
     public int FeatureLevel { get; init; } = 1;
@@ -19,7 +19,7 @@ internal sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TS
     /// <summary>The <see cref="ApplyContext.WallClock"/> of the last command.</summary>
     public DateTimeOffset WallClock { get; init; }
 
-    internal KeyedResults<TResult> KeyedResults { get; init; } = KeyedResults<TResult>.Empty;
+    internal KeyedResults KeyedResults { get; init; } = KeyedResults.Empty;
 
     /// <summary>Whether the cluster was restored while this machine was inactive. The old one may have used it after the backup.</summary>
     internal bool AwaitsRestore { get; init; }
@@ -28,10 +28,10 @@ internal sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TS
     internal SnapshotDigest? Digest { get; init; }
 
     /// <summary>Creates a builder that starts with this state and applies entries. This state does not change.</summary>
-    public ReplicatedStateBuilder<TState, TResult> ToBuilder() => new(this);
+    public ReplicatedStateBuilder<TState> ToBuilder() => new(this);
 
     /// <summary>Creates a builder for the entries after a snapshot, from which this state was read.</summary>
-    public ReplicatedStateBuilder<TState, TResult> ToBuilder(Snapshot snapshot, string machineName) =>
+    public ReplicatedStateBuilder<TState> ToBuilder(Snapshot snapshot, string machineName) =>
         new(this) { MachineName = machineName, LibraryLevel = LibraryLevels.GetActive(snapshot.Configuration.Metadata) };
 }
 
@@ -55,14 +55,13 @@ internal static class ReplicatedState
         "the command has had no effect, because the lease of its work or lock has ended: stop that work. Another process may have it";
 
     /// <summary>Creates the state before the first entry.</summary>
-    public static ReplicatedState<TState, TResult> CreateInitial<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine) =>
-        new(LogIndex.Zero, stateMachine.InitialState, SessionTable<TResult>.Empty);
+    public static ReplicatedState<TState> CreateInitial<TState>(IReplicatedMachine<TState> stateMachine) =>
+        new(LogIndex.Zero, stateMachine.InitialState, SessionTable.Empty);
 
     /// <summary>Creates the state of a state machine that was not yet active in a snapshot.</summary>
     /// <param name="clocks">Those of the snapshot.</param>
-    internal static ReplicatedState<TState, TResult> CreateInactive<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, Snapshot snapshot, ApplyContext clocks) => CreateInitial(stateMachine) with
+    internal static ReplicatedState<TState> CreateInactive<TState>(
+        IReplicatedMachine<TState> stateMachine, Snapshot snapshot, ApplyContext clocks) => CreateInitial(stateMachine) with
         {
             LastApplied = snapshot.LastIncluded.Index,
             ElapsedTime = clocks.ElapsedTime,
@@ -73,8 +72,8 @@ internal static class ReplicatedState
     /// <summary>Applies the next entry.</summary>
     /// <returns>The new replicated state, and the outcome for the client if the entry is a command.</returns>
     /// <exception cref="InvariantViolationException">The entry is not the next one.</exception>
-    public static (ReplicatedState<TState, TResult> Replica, Option<RequestOutcome<TResult>> Outcome) Apply<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> replica, LogEntry entry)
+    public static (ReplicatedState<TState> Replica, Option<RequestOutcome<RaftResult>> Outcome) Apply<TState>(
+        this IReplicatedMachine<TState> stateMachine, ReplicatedState<TState> replica, LogEntry entry)
     {
         var builder = replica.ToBuilder();
         var outcome = stateMachine.Apply(builder, entry);
@@ -84,12 +83,11 @@ internal static class ReplicatedState
     /// <summary>Applies the next entries. The result is the same as one by one, but this is faster.</summary>
     /// <returns>The new replicated state, and for each entry the outcome for the client if the entry is a command.</returns>
     /// <exception cref="InvariantViolationException">The entries are not the next ones, in order.</exception>
-    public static (ReplicatedState<TState, TResult> Replica, Seq<Option<RequestOutcome<TResult>>> Outcomes)
-        Apply<TState, TCommand, TResult>(
-            this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> replica, LogEntries entries)
+    public static (ReplicatedState<TState> Replica, Seq<Option<RequestOutcome<RaftResult>>> Outcomes) Apply<TState>(
+        this IReplicatedMachine<TState> stateMachine, ReplicatedState<TState> replica, LogEntries entries)
     {
         var builder = replica.ToBuilder();
-        var outcomes = new Option<RequestOutcome<TResult>>[entries.Count];
+        var outcomes = new Option<RequestOutcome<RaftResult>>[entries.Count];
         for (var i = 0; i < outcomes.Length; i++) outcomes[i] = stateMachine.Apply(builder, entries[i]);
         return (builder.ReplicatedState, outcomes.AsSeq());
     }
@@ -98,8 +96,8 @@ internal static class ReplicatedState
     /// <returns>The outcome for the client if the entry is a command.</returns>
     /// <param name="hasLostLease">Whether a state machine has ended a lease that the entry needs. That of a leader is checked here.</param>
     /// <exception cref="InvariantViolationException">The entry is not the next one.</exception>
-    public static Option<RequestOutcome<TResult>> Apply<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, LogEntry entry,
+    public static Option<RequestOutcome<RaftResult>> Apply<TState>(
+        this IReplicatedMachine<TState> stateMachine, ReplicatedStateBuilder<TState> builder, LogEntry entry,
         bool hasLostLease = false)
     {
         Require(entry.Index == builder.LastApplied.Next, "entries are applied in order, each once (§3.5)");
@@ -120,8 +118,8 @@ internal static class ReplicatedState
     }
 
     /// <summary>Applies the next entry, which is the packed command with this number, and changes the builder.</summary>
-    internal static Option<RequestOutcome<TResult>> ApplyPacked<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
+    internal static Option<RequestOutcome<RaftResult>> ApplyPacked<TState>(
+        this IReplicatedMachine<TState> stateMachine, ReplicatedStateBuilder<TState> builder,
         Term term, Payload.Command first, PackedCommands packed, int number)
     {
         (builder.LastApplied, builder.Term) = (builder.LastApplied.Next, term);
@@ -131,7 +129,7 @@ internal static class ReplicatedState
     }
 
     /// <summary>Passes the next entries, which are for another state machine. All state machines of a log share its clocks.</summary>
-    internal static void Skip<TState, TResult>(this ReplicatedStateBuilder<TState, TResult> builder, EntryRun run)
+    internal static void Skip<TState>(this ReplicatedStateBuilder<TState> builder, EntryRun run)
     {
         Require(builder.LastApplied.Next == run.First.Index, "entries are skipped in order, each once (§3.5)");
         builder.LastApplied += run.Count;
@@ -140,8 +138,7 @@ internal static class ReplicatedState
     }
 
     /// <exception cref="NotSupportedException">The state machine does not have the rules of this level.</exception>
-    internal static void RequireFeatureLevel<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, int level)
+    internal static void RequireFeatureLevel<TState>(this IReplicatedMachine<TState> stateMachine, int level)
     {
         var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
         if (level < min || level > max)
@@ -151,8 +148,7 @@ internal static class ReplicatedState
     }
 
     /// <summary>Calls <c>UpgradeState</c> for each level above the first given one, up to the second one, inclusive.</summary>
-    internal static TState Upgrade<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, TState state, int fromLevel, int toLevel)
+    internal static TState Upgrade<TState>(this IReplicatedMachine<TState> stateMachine, TState state, int fromLevel, int toLevel)
     {
         // The initial state of a program is already one of its lowest level.
         for (var next = Math.Max(fromLevel, stateMachine.MinFeatureLevel) + 1; next <= toLevel; next++)
@@ -169,7 +165,7 @@ internal static class ReplicatedState
             + "return the unchanged state. If the state may become empty, wrap it in a record"))
         : next;
 
-    private static void AdvanceClocks<TState, TResult>(ReplicatedStateBuilder<TState, TResult> builder, Payload payload)
+    private static void AdvanceClocks<TState>(ReplicatedStateBuilder<TState> builder, Payload payload)
     {
         if (payload is Payload.ClockTick tick) builder.AdvanceClock(tick.TimeSincePrevious);
         if (payload is not Payload.Command command) return;
@@ -178,8 +174,8 @@ internal static class ReplicatedState
         if (command.WallClock != 0) builder.WallClock = new(command.WallClock * TimeSpan.TicksPerMillisecond, TimeSpan.Zero);
     }
 
-    private static Option<RequestOutcome<TResult>> ApplyMetadata<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, ClusterMetadata metadata)
+    private static Option<RequestOutcome<RaftResult>> ApplyMetadata<TState>(
+        IReplicatedMachine<TState> stateMachine, ReplicatedStateBuilder<TState> builder, ClusterMetadata metadata)
     {
         // Level 1 removes expired keys only a few at a time, so nodes may differ in those that are left. They must not stay for days.
         if (builder.LibraryLevel < KeyRules.LibraryLevel && metadata.LibraryLevel >= KeyRules.LibraryLevel)
@@ -202,8 +198,8 @@ internal static class ReplicatedState
         return None;
     }
 
-    private static void SetFeatureLevel<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, int level)
+    private static void SetFeatureLevel<TState>(
+        IReplicatedMachine<TState> stateMachine, ReplicatedStateBuilder<TState> builder, int level)
     {
         if (level > stateMachine.MaxFeatureLevel) stateMachine.RequireFeatureLevel(level);      // a low one matters only to commands
         if (level == builder.FeatureLevel) return;
@@ -213,23 +209,23 @@ internal static class ReplicatedState
         builder.RemoveStreamFingerprints();
     }
 
-    private static Option<RequestOutcome<TResult>> OpenSession<TState, TResult>(
-        ReplicatedStateBuilder<TState, TResult> builder, Payload.OpenSession openSession)
+    private static Option<RequestOutcome<RaftResult>> OpenSession<TState>(
+        ReplicatedStateBuilder<TState> builder, Payload.OpenSession openSession)
     {
         builder.OpenSession(openSession);
         return None;
     }
 
-    private static Option<RequestOutcome<TResult>> ClaimStream<TState, TResult>(
-        ReplicatedStateBuilder<TState, TResult> builder, Payload.ClaimStream claim)
+    private static Option<RequestOutcome<RaftResult>> ClaimStream<TState>(
+        ReplicatedStateBuilder<TState> builder, Payload.ClaimStream claim)
     {
         builder.ClaimStream(claim);
         return None;
     }
 
     /// <summary>Applies the timer that is due at this entry. Commands since the leader's search may have cancelled or changed it.</summary>
-    private static Option<RequestOutcome<TResult>> FireTimer<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, Payload.Command entry)
+    private static Option<RequestOutcome<RaftResult>> FireTimer<TState>(
+        IReplicatedMachine<TState> stateMachine, ReplicatedStateBuilder<TState> builder, Payload.Command entry)
     {
         if (builder.FeatureLevel < stateMachine.MinFeatureLevel) stateMachine.RequireFeatureLevel(builder.FeatureLevel);
         if (stateMachine.FindDueTimer(builder.State, entry.Timer, builder.Context, entry.Bytes) is not { } command) return None;
@@ -245,33 +241,33 @@ internal static class ReplicatedState
         return false;
     }
 
-    private static Option<RequestOutcome<TResult>> ApplyOnce<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
+    private static Option<RequestOutcome<RaftResult>> ApplyOnce<TState>(
+        IReplicatedMachine<TState> stateMachine, ReplicatedStateBuilder<TState> builder,
         RequestId request, ulong firstUnanswered, IdempotencyKey? key, ReadOnlyMemory<byte> command, bool isFenced)
     {
         var (id, sequence) = request;
-        ActiveSession<TResult>? session = null;
+        ActiveSession? session = null;
         if (request.HasSession)
         {
-            if ((session = builder.FindSession(id)) is null) return new RequestOutcome<TResult>.SessionExpired(id);
+            if ((session = builder.FindSession(id)) is null) return new RequestOutcome<RaftResult>.SessionExpired(id);
             if (sequence < session.FirstUnanswered) return None;    // the client has already received the answer
             if (session.Find(sequence) is { } previous) return previous;
 
             // Not final, because the network may have delivered another copy of this attempt, which arrives in the right order.
-            if (session.IsEarly(sequence)) return new RequestOutcome<TResult>.Unknown();
+            if (session.IsEarly(sequence)) return new RequestOutcome<RaftResult>.Unknown();
         }
 
         // A known key still gets its result. The session keeps the rejection, so that it is final. The key stays free for the next holder.
         if (isFenced && (key is null || builder.Keys.Find(key.Value.Hash, key.Value.Fingerprint) is null))
         {
-            var rejection = new RequestOutcome<TResult>.Rejected(RejectionCause.LeaseEnded, LeaseEndedReason);
+            var rejection = new RequestOutcome<RaftResult>.Rejected(RejectionCause.LeaseEnded, LeaseEndedReason);
             session?.Add(builder.LastApplied, sequence, firstUnanswered, rejection);
             return rejection;
         }
 
         // Not final: the client may only have known an old time. It learns the current one from this entry.
         if (key is { } sent && IsTooLate(builder, sent, sent.KnownTime) && !IsTooLate(builder, sent, builder.ElapsedTime))
-            return new RequestOutcome<TResult>.Unknown();
+            return new RequestOutcome<RaftResult>.Unknown();
 
         var outcome = key is null
             ? ApplyCommand(stateMachine, builder, command)
@@ -282,8 +278,8 @@ internal static class ReplicatedState
         return outcome;
     }
 
-    private static RequestOutcome<TResult> ApplyOncePerKey<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
+    private static RequestOutcome<RaftResult> ApplyOncePerKey<TState>(
+        IReplicatedMachine<TState> stateMachine, ReplicatedStateBuilder<TState> builder,
         IdempotencyKey key, ReadOnlyMemory<byte> command)
     {
         if (builder.Keys.Find(key.Hash, key.Fingerprint) is { } known) return known;
@@ -295,35 +291,34 @@ internal static class ReplicatedState
     }
 
     /// <summary>Whether an attempt that was sent at this elapsed time could apply its request a second time.</summary>
-    private static bool IsTooLate<TState, TResult>(ReplicatedStateBuilder<TState, TResult> builder, IdempotencyKey key, TimeSpan sentAt) =>
+    private static bool IsTooLate<TState>(ReplicatedStateBuilder<TState> builder, IdempotencyKey key, TimeSpan sentAt) =>
         builder.Keys.MayHaveForgotten(key.Hash, callStart: sentAt - key.CallAge);
 
-    private static RequestOutcome<TResult> ApplyCommand<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder,
-        ReadOnlyMemory<byte> bytes)
+    private static RequestOutcome<RaftResult> ApplyCommand<TState>(
+        IReplicatedMachine<TState> stateMachine, ReplicatedStateBuilder<TState> builder, ReadOnlyMemory<byte> bytes)
     {
         if (builder.FeatureLevel < stateMachine.MinFeatureLevel) stateMachine.RequireFeatureLevel(builder.FeatureLevel);
 
-        var command = stateMachine.CommandSerializer.Deserialize(bytes);        // a newer program may be able to read it
+        var command = stateMachine.ReadCommand(bytes);        // a newer program may be able to read it
         var outcome = Execute(stateMachine, builder, command);
         var reviewed = builder.ReviewOutcome?.Invoke(outcome) ?? outcome;
         if (!ReferenceEquals(reviewed, outcome)) builder.Replacement = (builder.LastApplied, reviewed);
         return outcome;
     }
 
-    private static RequestOutcome<TResult> Execute<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, TCommand command)
+    private static RequestOutcome<RaftResult> Execute<TState>(
+        IReplicatedMachine<TState> stateMachine, ReplicatedStateBuilder<TState> builder, object command)
     {
         try
         {
-            (builder.State, var result) = stateMachine.Apply(builder.State, command, builder.Context);
+            (builder.State, var result) = stateMachine.ApplyCommand(builder.State, command, builder.Context);
             builder.LastCommand = builder.LastApplied;
-            return new RequestOutcome<TResult>.Applied(result) { FeatureLevel = builder.FeatureLevel };
+            return new RequestOutcome<RaftResult>.Applied(result) { FeatureLevel = builder.FeatureLevel };
         }
         catch (Exception failure) when (failure is not InvariantViolationException && !LocalFailures.IsLocal(failure))
         {
             var message = Shorten(failure.Message ?? "");       // an override may return null
-            return new RequestOutcome<TResult>.Failed(failure.GetType().ToString(), message) { Exception = failure };
+            return new RequestOutcome<RaftResult>.Failed(failure.GetType().ToString(), message) { Exception = failure };
         }
     }
 

@@ -1,21 +1,21 @@
 namespace RxRaft.Protocol;
 
 /// <summary>
-/// A mutable form of <see cref="ReplicatedState{TState, TResult}"/> to which entries are applied one after the other.
+/// A mutable form of <see cref="ReplicatedState{TState}"/> to which entries are applied one after the other.
 /// </summary>
 /// <remarks>
 /// Not thread-safe. It exists for speed: many entries arrive at once, mostly from few clients, and creating a new immutable
 /// state and session table for each entry would often cost more than the state machine itself. Reading
 /// <see cref="ReplicatedState"/> in between does not affect later results.
 /// </remarks>
-internal sealed class ReplicatedStateBuilder<TState, TResult>
+internal sealed class ReplicatedStateBuilder<TState>
 {
-    private readonly ActiveSession<TResult> activeSession = new();
-    private SessionTable<TResult> sessions;                             // the active session in it is out of date
+    private readonly ActiveSession activeSession = new();
+    private SessionTable sessions;                             // the active session in it is out of date
     private TimeSpan timeBeforeCommand;
     private bool hasNewSessions;                                        // their lifetimes begin with the next command
 
-    internal ReplicatedStateBuilder(ReplicatedState<TState, TResult> replica)
+    internal ReplicatedStateBuilder(ReplicatedState<TState> replica)
     {
         (LastApplied, State, sessions) = (replica.LastApplied, replica.State, replica.Sessions);
         (FeatureLevel, ElapsedTime) = (replica.FeatureLevel, replica.ElapsedTime);
@@ -33,7 +33,7 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     public TState State { get; internal set; }
 
     /// <summary>The replicated state after that entry. The returned value is immutable.</summary>
-    public ReplicatedState<TState, TResult> ReplicatedState => new(LastApplied, State, RemoveExpiredSessions())
+    public ReplicatedState<TState> ReplicatedState => new(LastApplied, State, RemoveExpiredSessions())
     {
         FeatureLevel = FeatureLevel,
         LibraryLevel = LibraryLevel,
@@ -48,10 +48,10 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
 
     internal int FeatureLevel { get; set; }
 
-    /// <inheritdoc cref="ReplicatedState{TState, TResult}.LibraryLevel"/>
+    /// <inheritdoc cref="ReplicatedState{TState}.LibraryLevel"/>
     internal int LibraryLevel { get; set; }
 
-    /// <inheritdoc cref="ReplicatedState{TState, TResult}.AwaitsRestore"/>
+    /// <inheritdoc cref="ReplicatedState{TState}.AwaitsRestore"/>
     internal bool AwaitsRestore { get; set; }
 
     /// <summary>That of the entry that is being applied. It is not part of the state.</summary>
@@ -61,10 +61,10 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     internal LogIndex LastCommand { get; set; }
 
     /// <summary>Gets the outcome of each command that is applied, and returns the one that a repeated request gets. It may throw.</summary>
-    internal Func<RequestOutcome<TResult>, RequestOutcome<TResult>>? ReviewOutcome { get; set; }
+    internal Func<RequestOutcome<RaftResult>, RequestOutcome<RaftResult>>? ReviewOutcome { get; set; }
 
     /// <summary>What <see cref="ReviewOutcome"/> has returned instead of the outcome of an entry. It is not part of the state.</summary>
-    internal (LogIndex Index, RequestOutcome<TResult>? Outcome) Replacement { get; set; }
+    internal (LogIndex Index, RequestOutcome<RaftResult>? Outcome) Replacement { get; set; }
 
     /// <summary>The command of the last timer that has fired. It is not part of the state.</summary>
     internal ReadOnlyMemory<byte> LastTimerCommand { get; set; }
@@ -79,7 +79,7 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     /// <summary>The term of the last entry that has advanced the clock. It is not part of the state.</summary>
     internal Term ClockTerm { get; private set; }
 
-    internal KeyTable<TResult> Keys { get; }
+    internal KeyTable Keys { get; }
 
     /// <summary>That of the entry that is being applied.</summary>
     internal ApplyContext Context =>
@@ -99,7 +99,7 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
     }
 
     /// <summary>Returns what a session or a key keeps of the outcome of the entry that is being applied.</summary>
-    internal RequestOutcome<TResult> GetStored(RequestOutcome<TResult> outcome) =>
+    internal RequestOutcome<RaftResult> GetStored(RequestOutcome<RaftResult> outcome) =>
         Replacement.Index == LastApplied ? Replacement.Outcome! : outcome.WithoutException();
 
     /// <summary>Opens a session. The index of the last entry becomes its id.</summary>
@@ -119,24 +119,24 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
 
     /// <summary>Finds the session of a command, makes it the active one, and restarts its lifetime.</summary>
     /// <returns>Null if the session has expired.</returns>
-    internal ActiveSession<TResult>? FindSession(SessionId id)
+    internal ActiveSession? FindSession(SessionId id)
     {
         var session = activeSession.Id.Value == id.Value ? activeSession : LoadSession(id);
         return session is not null && session.TryRenew(timeBeforeCommand, ElapsedTime) ? session : null;
     }
 
-    private ActiveSession<TResult>? LoadSession(SessionId id)
+    private ActiveSession? LoadSession(SessionId id)
     {
         var session = sessions.ById.Find(id);
         if (session.IsNone) return null;
 
         sessions = MergeActiveSession();
-        activeSession.Load(id, session.IfNone(default(Session<TResult>)));
+        activeSession.Load(id, session.IfNone(default(StoredSession)));
         return activeSession;
     }
 
     /// <summary>It does not matter when this runs, because <see cref="FindSession"/> checks the time itself.</summary>
-    private SessionTable<TResult> RemoveExpiredSessions()
+    private SessionTable RemoveExpiredSessions()
     {
         UnloadActiveSession();
         return sessions = sessions.RemoveExpired(ElapsedTime);
@@ -154,7 +154,7 @@ internal sealed class ReplicatedStateBuilder<TState, TResult>
         activeSession.Clear();
     }
 
-    private SessionTable<TResult> MergeActiveSession()
+    private SessionTable MergeActiveSession()
     {
         if (activeSession.Id == SessionId.None) return sessions;
 

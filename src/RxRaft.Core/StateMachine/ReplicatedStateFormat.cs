@@ -20,7 +20,7 @@ namespace RxRaft.Protocol;
 ///                    and if the highest bit of that number is set (from library level 2), the last one's fingerprint (fixed)
 /// the state machine's state, and then its length (fixed), which is not known before
 /// </code>
-/// <see cref="KeyedResultsFormat"/> describes the keys, and <see cref="StoredOutcomeFormat{TResult}"/> an outcome.
+/// <see cref="KeyedResultsFormat"/> describes the keys, and <see cref="StoredOutcomeFormat"/> an outcome.
 /// </remarks>
 internal static class ReplicatedStateFormat
 {
@@ -38,11 +38,11 @@ internal static class ReplicatedStateFormat
     /// <summary>Writes a snapshot. It leaves out results that cannot be written.</summary>
     /// <param name="verifyResult">Receives each result with its bytes, which are valid only during the call. Throws to drop it.</param>
     /// <returns>The results that were left out.</returns>
-    public static Option<DroppedResults> Write<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedState<TState, TResult> replica, IBufferWriter<byte> writer,
-        Action<TResult, ReadOnlyMemory<byte>>? verifyResult = null)
+    public static Option<DroppedResults> Write<TState>(
+        IReplicatedMachine<TState> stateMachine, ReplicatedState<TState> replica, IBufferWriter<byte> writer,
+        Action<RaftResult, ReadOnlyMemory<byte>>? verifyResult = null)
     {
-        var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel, verifyResult);
+        var outcomes = new StoredOutcomeFormat(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel, verifyResult);
         var version = replica.KeyedResults.Starts is null ? Version : VersionWithStarts;
         WriteNumber(writer, replica.Digest is null ? version : VersionWithDigest);
         WriteNumber(writer, replica.LastApplied.Value);
@@ -78,12 +78,12 @@ internal static class ReplicatedStateFormat
     /// <summary>Reads a snapshot. It drops results that cannot be read.</summary>
     /// <exception cref="InvariantViolationException">The bytes are not a complete snapshot of a known version.</exception>
     /// <exception cref="NotSupportedException">The state machine does not support the snapshot's feature level.</exception>
-    public static ReplicatedState<TState, TResult> Read<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReadOnlyMemory<byte> bytes) => Read(stateMachine, new(bytes), out _);
+    public static ReplicatedState<TState> Read<TState>(
+        IReplicatedMachine<TState> stateMachine, ReadOnlyMemory<byte> bytes) => Read(stateMachine, new(bytes), out _);
 
     /// <summary>The same as the other overload, and says which results it has dropped.</summary>
-    public static ReplicatedState<TState, TResult> Read<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ReadOnlySequence<byte> snapshot, out Option<DroppedResults> dropped)
+    public static ReplicatedState<TState> Read<TState>(
+        IReplicatedMachine<TState> stateMachine, ReadOnlySequence<byte> snapshot, out Option<DroppedResults> dropped)
     {
         var bytes = new SequenceReader<byte>(snapshot);
         var header = ReadHeader(ref bytes, out var version);
@@ -96,17 +96,17 @@ internal static class ReplicatedStateFormat
             digest = ReadDigest(ref bytes);
         }
 
-        var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel);
+        var outcomes = new StoredOutcomeFormat(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel);
         var keyed = KeyedResultsFormat.Read(outcomes, ref bytes, hasStarts: version == VersionWithStarts);
 
-        var sessions = SessionTable<TResult>.Empty.ById;
+        var sessions = SessionTable.Empty.ById;
         for (var count = ReadNumber(ref bytes); count > 0; count--)
         {
             var id = new SessionId(ReadNumber(ref bytes));
             sessions = sessions.Add(id, ReadSession(outcomes, ref bytes));
         }
 
-        var table = ReadStreams(new SessionTable<TResult>(sessions), ref bytes);
+        var table = ReadStreams(new SessionTable(sessions), ref bytes);
         var stateBytes = GetStateBytes(snapshot);
         Require(stateBytes.Length + sizeof(ulong) == bytes.Remaining, "a snapshot has its state directly after its sessions");
         var state = stateMachine.StateSerializer.DeserializeSequence(stateBytes);
@@ -152,7 +152,7 @@ internal static class ReplicatedStateFormat
         return new(build, new(StateMachineLevel.Main, contract, schema, value, data) { Content = content });
     }
 
-    private static void WriteStreams<TResult>(IBufferWriter<byte> writer, SessionTable<TResult> table)
+    private static void WriteStreams(IBufferWriter<byte> writer, SessionTable table)
     {
         WriteNumber(writer, (ulong)table.Streams.Count);
         foreach (var (name, stream) in table.Streams)
@@ -164,7 +164,7 @@ internal static class ReplicatedStateFormat
         }
     }
 
-    private static SessionTable<TResult> ReadStreams<TResult>(SessionTable<TResult> table, ref SequenceReader<byte> bytes)
+    private static SessionTable ReadStreams(SessionTable table, ref SequenceReader<byte> bytes)
     {
         var (sessions, streams) = (table.ById, table.Streams);
         for (var count = ReadNumber(ref bytes); count > 0; count--)
@@ -180,7 +180,7 @@ internal static class ReplicatedStateFormat
         return new(sessions) { Streams = streams };
     }
 
-    private static void WriteSession<TResult>(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, Session<TResult> session)
+    private static void WriteSession(IBufferWriter<byte> writer, StoredOutcomeFormat outcomes, StoredSession session)
     {
         WriteNumber(writer, session.LastUsedIndex.Value);
         WriteNumber(writer, (ulong)session.Lifetime.Ticks);
@@ -196,13 +196,13 @@ internal static class ReplicatedStateFormat
         }
     }
 
-    private static Session<TResult> ReadSession<TResult>(StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes)
+    private static StoredSession ReadSession(StoredOutcomeFormat outcomes, ref SequenceReader<byte> bytes)
     {
         var lastUsedIndex = new LogIndex(ReadNumber(ref bytes));
         var lifetime = new TimeSpan((long)ReadNumber(ref bytes));
         var lastUsedTime = ReadNumber(ref bytes);
         var nextSequence = ReadNumber(ref bytes);
-        var results = SessionResults<TResult>.Empty.RemoveBelow(below: ReadNumber(ref bytes));
+        var results = SessionResults.Empty.RemoveBelow(below: ReadNumber(ref bytes));
         for (var count = ReadNumber(ref bytes); count > 0; count--)
         {
             var sequence = ReadNumber(ref bytes);

@@ -8,13 +8,13 @@ namespace RxRaft.Protocol;
 /// commands that were overtaken are stored separately. Memory and time depend on the number of stored outcomes, not on the
 /// sequence numbers. Equality compares the stored outcomes.
 /// </remarks>
-internal readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResult>>
+internal readonly struct SessionResults : IEquatable<SessionResults>
 {
-    private SequenceWindow<RequestOutcome<TResult>> InOrder { get; init; }
+    private SequenceWindow<RequestOutcome<RaftResult>> InOrder { get; init; }
     private OutOfOrderResults? OutOfOrder { get; init; }                // all numbers are below the last one in order
 
     /// <summary>No stored outcomes.</summary>
-    public static readonly SessionResults<TResult> Empty = new() { FirstUnanswered = 1 };
+    public static readonly SessionResults Empty = new() { FirstUnanswered = 1 };
 
     /// <summary>
     /// The lowest sequence number to which the client has not received an answer. Outcomes below it are not stored.
@@ -23,7 +23,7 @@ internal readonly struct SessionResults<TResult> : IEquatable<SessionResults<TRe
 
     /// <summary>Finds the stored outcome of a command.</summary>
     /// <returns>None if the command has not been applied, or the client has already received the answer.</returns>
-    public Option<RequestOutcome<TResult>> Find(ulong sequence) =>
+    public Option<RequestOutcome<RaftResult>> Find(ulong sequence) =>
         sequence < FirstUnanswered || sequence > InOrder.Last ? None
         : InOrder.Find(sequence) is { IsSome: true } inOrder ? inOrder
         : OutOfOrder is null ? None
@@ -32,7 +32,7 @@ internal readonly struct SessionResults<TResult> : IEquatable<SessionResults<TRe
     /// <summary>Adds the outcome of an applied command.</summary>
     /// <param name="sequence">A sequence number without a stored outcome.</param>
     /// <param name="outcome">Not stored if the sequence number is below <see cref="FirstUnanswered"/>.</param>
-    internal SessionResults<TResult> Add(ulong sequence, RequestOutcome<TResult> outcome) =>
+    internal SessionResults Add(ulong sequence, RequestOutcome<RaftResult> outcome) =>
         sequence < FirstUnanswered ? this
         : sequence > InOrder.Last ? this with { InOrder = InOrder.Add(sequence, outcome) }
         : this with { OutOfOrder = (OutOfOrder ?? OutOfOrderResults.Empty).Add(sequence, outcome) };
@@ -41,14 +41,14 @@ internal readonly struct SessionResults<TResult> : IEquatable<SessionResults<TRe
     /// <param name="outcomes">
     /// In ascending order, above <see cref="Last"/>, and not below <see cref="FirstUnanswered"/>.
     /// </param>
-    internal SessionResults<TResult> Add(Seq<(ulong Sequence, RequestOutcome<TResult> Outcome)> outcomes) =>
+    internal SessionResults Add(Seq<(ulong Sequence, RequestOutcome<RaftResult> Outcome)> outcomes) =>
         this with { InOrder = InOrder.Add(outcomes) };
 
     /// <summary>The highest sequence number held; 0 if there is none.</summary>
     internal ulong Last => InOrder.Last;
 
     /// <summary>Removes all outcomes below a sequence number, because the client has received those answers.</summary>
-    internal SessionResults<TResult> RemoveBelow(ulong below) => below <= FirstUnanswered ? this : new()
+    internal SessionResults RemoveBelow(ulong below) => below <= FirstUnanswered ? this : new()
     {
         FirstUnanswered = below,
         InOrder = InOrder.RemoveBelow(below),
@@ -56,24 +56,24 @@ internal readonly struct SessionResults<TResult> : IEquatable<SessionResults<TRe
     };
 
     /// <inheritdoc/>
-    public bool Equals(SessionResults<TResult> other) =>
+    public bool Equals(SessionResults other) =>
         FirstUnanswered == other.FirstUnanswered && ToSortedArray().AsSpan().SequenceEqual(other.ToSortedArray());
 
     /// <inheritdoc/>
-    public override bool Equals(object? obj) => obj is SessionResults<TResult> other && Equals(other);
+    public override bool Equals(object? obj) => obj is SessionResults other && Equals(other);
 
     /// <inheritdoc/>
     public override int GetHashCode() => FirstUnanswered.GetHashCode();
 
     /// <summary>Whether both have the same stored outcomes.</summary>
-    public static bool operator ==(SessionResults<TResult> left, SessionResults<TResult> right) => left.Equals(right);
+    public static bool operator ==(SessionResults left, SessionResults right) => left.Equals(right);
 
     /// <summary>Whether the stored outcomes differ.</summary>
-    public static bool operator !=(SessionResults<TResult> left, SessionResults<TResult> right) => !left.Equals(right);
+    public static bool operator !=(SessionResults left, SessionResults right) => !left.Equals(right);
 
     /// <summary>Returns all stored outcomes in the order of their sequence numbers.</summary>
     /// <remarks>An array, because every snapshot may contain thousands of them.</remarks>
-    internal (ulong Sequence, RequestOutcome<TResult> Outcome)[] ToSortedArray()
+    internal (ulong Sequence, RequestOutcome<RaftResult> Outcome)[] ToSortedArray()
     {
         var (all, first) = (InOrder.All.ConcatStrict((OutOfOrder ?? OutOfOrderResults.Empty).All), FirstUnanswered);
         var stored = all.Filter(result => result.Number >= first).ToArray();
@@ -85,19 +85,19 @@ internal readonly struct SessionResults<TResult> : IEquatable<SessionResults<TRe
     /// <param name="InOrder">Those that are in order among themselves.</param>
     /// <param name="Unordered">The rest. All numbers are below the last one in <paramref name="InOrder"/>.</param>
     private sealed record OutOfOrderResults(
-        SequenceWindow<RequestOutcome<TResult>> InOrder, Map<Ascending<ulong>, ulong, RequestOutcome<TResult>> Unordered)
+        SequenceWindow<RequestOutcome<RaftResult>> InOrder, Map<Ascending<ulong>, ulong, RequestOutcome<RaftResult>> Unordered)
     {
         public static readonly OutOfOrderResults Empty = new(default, default);
 
-        public Seq<(ulong Number, RequestOutcome<TResult> Value)> All =>
+        public Seq<(ulong Number, RequestOutcome<RaftResult> Value)> All =>
             InOrder.All.ConcatStrict(toSeq(Unordered.AsEnumerable()));
 
-        public Option<RequestOutcome<TResult>> Find(ulong sequence) =>
-            sequence > InOrder.Last ? Option<RequestOutcome<TResult>>.None
+        public Option<RequestOutcome<RaftResult>> Find(ulong sequence) =>
+            sequence > InOrder.Last ? Option<RequestOutcome<RaftResult>>.None
             : InOrder.Find(sequence) is { IsSome: true } found ? found
             : Unordered.Find(sequence);
 
-        public OutOfOrderResults Add(ulong sequence, RequestOutcome<TResult> outcome) =>
+        public OutOfOrderResults Add(ulong sequence, RequestOutcome<RaftResult> outcome) =>
             sequence > InOrder.Last
                 ? this with { InOrder = InOrder.Add(sequence, outcome) }
                 : this with { Unordered = Unordered.Add(sequence, outcome) };

@@ -3,7 +3,7 @@ namespace RxRaft.Protocol;
 /// <summary>The session of one client.</summary>
 /// <param name="LastUsedIndex">The index of its latest command, or of the entry that opened it.</param>
 /// <param name="Results">The outcomes of its commands that the client may still request again.</param>
-internal readonly record struct Session<TResult>(LogIndex LastUsedIndex, SessionResults<TResult> Results)
+internal readonly record struct StoredSession(LogIndex LastUsedIndex, SessionResults Results)
 {
     /// <summary>
     /// The only new sequence number that an ordered session accepts; none if the session accepts any order.
@@ -33,10 +33,10 @@ internal readonly record struct Session<TResult>(LogIndex LastUsedIndex, Session
 /// client may also have several commands pending at the same time. Sessions ensure that a command is applied only once, even
 /// if it is in the log several times.
 /// </remarks>
-internal sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId, Session<TResult>> ById)
+internal sealed record SessionTable(Map<Ascending<SessionId>, SessionId, StoredSession> ById)
 {
     /// <summary>No sessions.</summary>
-    public static readonly SessionTable<TResult> Empty = new(Map<Ascending<SessionId>, SessionId, Session<TResult>>());
+    public static readonly SessionTable Empty = new(Map<Ascending<SessionId>, SessionId, StoredSession>());
 
     /// <summary>The streams with a name. They outlive their sessions.</summary>
     internal Map<Ascending<StreamName>, StreamName, NamedStream> Streams { get; init; }
@@ -44,9 +44,9 @@ internal sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId
     /// <summary>Opens a session. If there are too many, the least recently used ones are removed.</summary>
     /// <param name="index">The index of the entry that opens the session. It becomes the session id.</param>
     /// <param name="request">That entry.</param>
-    internal SessionTable<TResult> OpenSession(LogIndex index, Payload.OpenSession request)
+    internal SessionTable OpenSession(LogIndex index, Payload.OpenSession request)
     {
-        var session = new Session<TResult>(index, SessionResults<TResult>.Empty)
+        var session = new StoredSession(index, SessionResults.Empty)
         {
             NextSequence = request.IsOrdered ? 1UL : None,
             Lifetime = request.Lifetime,
@@ -57,15 +57,15 @@ internal sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId
     }
 
     /// <summary>Begins the lifetime of the sessions that were opened since the last command.</summary>
-    internal SessionTable<TResult> BeginLifetimes(TimeSpan now) => With(ById.Fold(ById, (sessions, id, session) =>
+    internal SessionTable BeginLifetimes(TimeSpan now) => With(ById.Fold(ById, (sessions, id, session) =>
         session.LastUsedTime.IsNone ? sessions.SetItem(id, session with { LastUsedTime = now }) : sessions));
 
-    internal SessionTable<TResult> RemoveExpired(TimeSpan now) =>
+    internal SessionTable RemoveExpired(TimeSpan now) =>
         With(ById.Fold(ById, (sessions, id, session) => session.HasExpired(now) ? sessions.Remove(id) : sessions));
 
     /// <summary>Replaces a session, and adds the commands that it has applied meanwhile to its stream.</summary>
     /// <param name="lastCommand">The fingerprint of the last of those; 0 if it is unknown.</param>
-    internal SessionTable<TResult> SetSession(SessionId id, Session<TResult> session, ulong lastCommand = 0)
+    internal SessionTable SetSession(SessionId id, StoredSession session, ulong lastCommand = 0)
     {
         var updated = With(ById.SetItem(id, session));
         if (session.Stream is not { } name) return updated;
@@ -77,9 +77,9 @@ internal sealed record SessionTable<TResult>(Map<Ascending<SessionId>, SessionId
         return updated with { Streams = Streams.SetItem(name, stream) };
     }
 
-    private SessionTable<TResult> With(Map<Ascending<SessionId>, SessionId, Session<TResult>> sessions) => this with { ById = sessions };
+    private SessionTable With(Map<Ascending<SessionId>, SessionId, StoredSession> sessions) => this with { ById = sessions };
 
-    private static SessionId FindLeastRecentlyUsed(Map<Ascending<SessionId>, SessionId, Session<TResult>> sessions)
+    private static SessionId FindLeastRecentlyUsed(Map<Ascending<SessionId>, SessionId, StoredSession> sessions)
     {
         var (leastRecentlyUsed, lowestIndex) = (SessionId.None, new LogIndex(ulong.MaxValue));
         foreach (var (id, session) in sessions)

@@ -18,40 +18,40 @@ namespace RxRaft.Protocol;
 /// block with its reason; or 2 plus the feature level, and a block with the result. Texts are in UTF-8.
 /// </para>
 /// </remarks>
-internal sealed class StoredOutcomeFormat<TResult>(
-    ISerializer<TResult> serializer, int minFeatureLevel, Action<TResult, ReadOnlyMemory<byte>>? verify = null)
+internal sealed class StoredOutcomeFormat(
+    ISerializer<RaftResult> serializer, int minFeatureLevel, Action<RaftResult, ReadOnlyMemory<byte>>? verify = null)
 {
     /// <summary>The largest result that is kept. The limit also ends a lazy result that never ends.</summary>
     public const int MaxResultBytes = 16 << 20;
 
     private const ulong LostMarker = 0, FailedMarker = 1, RejectedMarker = 2;
 
-    private static readonly RequestOutcome<TResult> Lost =
-        new RequestOutcome<TResult>.ResultLost("it did not survive a snapshot or an upgrade, and a warning in the log of a node says why");
+    private static readonly RequestOutcome<RaftResult> Lost = new RequestOutcome<RaftResult>.ResultLost(
+        "it did not survive a snapshot or an upgrade, and a warning in the log of a node says why");
 
     private readonly LimitedBuffer buffer = new();
 
     /// <summary>The results that were dropped so far.</summary>
     public Option<DroppedResults> Dropped { get; private set; }
 
-    public void Write(IBufferWriter<byte> writer, RequestOutcome<TResult> outcome) => Write(writer, results: writer, outcome);
+    public void Write(IBufferWriter<byte> writer, RequestOutcome<RaftResult> outcome) => Write(writer, results: writer, outcome);
 
     /// <summary>Writes an outcome in two parts: the bytes of its result, and a header with everything else.</summary>
-    public void Write(IBufferWriter<byte> writer, IBufferWriter<byte> results, RequestOutcome<TResult> outcome)
+    public void Write(IBufferWriter<byte> writer, IBufferWriter<byte> results, RequestOutcome<RaftResult> outcome)
     {
-        if (outcome is RequestOutcome<TResult>.Failed(var type, var message))
+        if (outcome is RequestOutcome<RaftResult>.Failed(var type, var message))
         {
             WriteNumber(writer, FailedMarker);
             WriteText(writer, type);
             WriteText(writer, message);
         }
-        else if (outcome is RequestOutcome<TResult>.Rejected(var cause, var reason))
+        else if (outcome is RequestOutcome<RaftResult>.Rejected(var cause, var reason))
         {
             WriteNumber(writer, RejectedMarker);
             WriteNumber(writer, (ulong)cause);
             WriteText(writer, reason);
         }
-        else if (outcome is RequestOutcome<TResult>.Applied applied && TrySerialize(applied.Result))
+        else if (outcome is RequestOutcome<RaftResult>.Applied applied && TrySerialize(applied.Result))
         {
             WriteNumber(writer, RejectedMarker + (ulong)applied.FeatureLevel);
             WriteNumber(writer, (ulong)buffer.Written.Length);
@@ -63,22 +63,22 @@ internal sealed class StoredOutcomeFormat<TResult>(
         }
     }
 
-    public RequestOutcome<TResult> Read(ref SequenceReader<byte> bytes) => Read(ref bytes, results: ref bytes);
+    public RequestOutcome<RaftResult> Read(ref SequenceReader<byte> bytes) => Read(ref bytes, results: ref bytes);
 
     /// <summary>Reads an outcome whose result was written separately.</summary>
-    public RequestOutcome<TResult> Read(ref SequenceReader<byte> bytes, ref SequenceReader<byte> results)
+    public RequestOutcome<RaftResult> Read(ref SequenceReader<byte> bytes, ref SequenceReader<byte> results)
     {
         var first = ReadNumber(ref bytes);
         if (first == LostMarker) return Lost;
-        if (first == FailedMarker) return new RequestOutcome<TResult>.Failed(ReadText(ref bytes), ReadText(ref bytes));
+        if (first == FailedMarker) return new RequestOutcome<RaftResult>.Failed(ReadText(ref bytes), ReadText(ref bytes));
         if (first == RejectedMarker)
-            return new RequestOutcome<TResult>.Rejected((RejectionCause)ReadNumber(ref bytes), ReadText(ref bytes));
+            return new RequestOutcome<RaftResult>.Rejected((RejectionCause)ReadNumber(ref bytes), ReadText(ref bytes));
 
         var length = ReadNumber(ref bytes);
         return Deserialize(level: (int)(first - RejectedMarker), ReadBytes(ref results, length));
     }
 
-    private bool TrySerialize(TResult result)
+    private bool TrySerialize(RaftResult result)
     {
         try
         {
@@ -93,7 +93,7 @@ internal sealed class StoredOutcomeFormat<TResult>(
         }
     }
 
-    private RequestOutcome<TResult> Deserialize(int level, ReadOnlyMemory<byte> bytes)
+    private RequestOutcome<RaftResult> Deserialize(int level, ReadOnlyMemory<byte> bytes)
     {
         try
         {
@@ -104,7 +104,7 @@ internal sealed class StoredOutcomeFormat<TResult>(
                 throw LoggableMessages.Mark(new NotSupportedException(TextFormat.Invariant(
                     $"it is of feature level {level}, below MinFeatureLevel, and this version reads it as another value")));
 
-            return new RequestOutcome<TResult>.Applied(result) { FeatureLevel = level };
+            return new RequestOutcome<RaftResult>.Applied(result) { FeatureLevel = level };
         }
         catch (Exception failure)
         {
@@ -113,7 +113,7 @@ internal sealed class StoredOutcomeFormat<TResult>(
         }
     }
 
-    private ReadOnlyMemory<byte> Serialize(TResult result)
+    private ReadOnlyMemory<byte> Serialize(RaftResult result)
     {
         buffer.Clear();
         serializer.Serialize(result, buffer);

@@ -36,19 +36,19 @@ internal sealed class ClientHistoryCheck<TState>(Workload<TState> definition) : 
     }
 
     /// <summary>The state machine of one node, with the work that it has not completed yet.</summary>
-    private sealed class SimulatedStateMachine(ReplicatedState<TState, RaftResult> initialState)
+    private sealed class SimulatedStateMachine(ReplicatedState<TState> initialState)
     {
-        public ReplicatedState<TState, RaftResult> AppliedState { get; set; } = initialState;
+        public ReplicatedState<TState> AppliedState { get; set; } = initialState;
 
         /// <summary>The state after all pending work.</summary>
-        public ReplicatedState<TState, RaftResult> StateAfterPendingWork { get; set; } = initialState;
+        public ReplicatedState<TState> StateAfterPendingWork { get; set; } = initialState;
 
         public Queue<StateMachineWork> PendingWork { get; } = new();
     }
 
     /// <summary>Either a new state (from entries or a snapshot) with the results of its commands, or read requests.</summary>
     private sealed record StateMachineWork(
-        Option<ReplicatedState<TState, RaftResult>> NewState, Seq<(RequestId Request, RaftResult Result)> CommandResults,
+        Option<ReplicatedState<TState>> NewState, Seq<(RequestId Request, RaftResult Result)> CommandResults,
         Seq<RequestId> ReadRequests);
 
     /// <summary>A call of a client that has not returned: a read with its query, or a command without one.</summary>
@@ -57,7 +57,7 @@ internal sealed class ClientHistoryCheck<TState>(Workload<TState> definition) : 
     private sealed class HistoryBuilder(Workload<TState> definition)
     {
         private readonly Dictionary<NodeId, SimulatedStateMachine> stateMachines = [];
-        private readonly Dictionary<LogPosition, ReplicatedState<TState, RaftResult>> snapshots = [];
+        private readonly Dictionary<LogPosition, ReplicatedState<TState>> snapshots = [];
         private readonly Dictionary<(NodeId Node, RequestId Request), Seq<PendingCall>> pendingCalls = [];
         private readonly Dictionary<UInt128, Seq<PendingCall>> callsByKey = [];
         private Set<int> answeredClients = [];
@@ -121,7 +121,7 @@ internal sealed class ClientHistoryCheck<TState>(Workload<TState> definition) : 
         }
 
         private static void EnqueueWork(
-            SimulatedStateMachine stateMachine, ReplicatedState<TState, RaftResult> newState, Seq<(RequestId, RaftResult)> commandResults)
+            SimulatedStateMachine stateMachine, ReplicatedState<TState> newState, Seq<(RequestId, RaftResult)> commandResults)
         {
             stateMachine.StateAfterPendingWork = newState;
             stateMachine.PendingWork.Enqueue(new StateMachineWork(newState, commandResults, []));

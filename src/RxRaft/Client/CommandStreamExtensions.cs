@@ -120,13 +120,13 @@ public static class CommandStreamExtensions
         object client, Func<string, Func<long, IAsyncEnumerable<TCommand>>, IAsyncEnumerable<TResult>> resume, string name,
         Func<long, IObservable<TCommand>> getRemaining, int bufferSize)
     {
-        CommandStreams<TCommand, TResult>.CheckName(name);
+        StreamRules.CheckName(name);
         ArgumentNullException.ThrowIfNull(getRemaining);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bufferSize);
         return Observable.Create<TResult>(observer =>
             CreateSubscription<TCommand, TResult>(client, observer, bufferSize, nameof(ProposeResumable)).Resume(
                 getBuffer => resume(name, getBuffer),
-                count => getRemaining(count) ?? throw CommandStreams<TCommand, TResult>.CreateNullSource(name)));
+                count => getRemaining(count) ?? throw StreamRules.CreateNullSource(name)));
     }
 
     /// <remarks>A class of the user, such as a decorator, may run in virtual time. So its sources are never blocked.</remarks>

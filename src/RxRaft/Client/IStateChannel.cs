@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <remarks><see cref="IRaftClient{TState}"/> has the rules for the members with the same names.</remarks>
 internal interface IStateChannel<TState> : IStreamContext
 {
-    ICommandChannel<ICommand<TState>, RaftResult> Commands { get; }
+    ICommandChannel<TState> Commands { get; }
 
     AbandonedCommands Abandoned { get; }
 

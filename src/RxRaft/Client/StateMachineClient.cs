@@ -9,8 +9,8 @@ namespace RxRaft;
 /// <summary>The client of one state machine, at a node or in another process. Only its channel differs. Thread-safe.</summary>
 internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamContext
 {
-    private readonly CommandProposer<ICommand<TState>, RaftResult> proposer;
-    private readonly CommandStreams<ICommand<TState>, RaftResult> streams;
+    private readonly CommandProposer<TState> proposer;
+    private readonly CommandStreams<TState> streams;
     private readonly INodeTelemetry? telemetry;
 
     public StateMachineClient(IStateChannel<TState> channel)
@@ -163,7 +163,7 @@ internal sealed class StateMachineClient<TState> : IRaftClient<TState>, IStreamC
             Channel.ObserveFeed(filter, after, allowReset), key: filter?.Definition ?? new object(), nameof(ObserveFeed));
 
     /// <summary>A stream has no call for each command, so its attempts are measured, like those of remote clients.</summary>
-    private void MeasureAttempt(StreamCommand<RaftResult> command)
+    private void MeasureAttempt(StreamCommand command)
     {
         if (telemetry is { MeasuresProposals: true } or { ProposalLatency: not null })
             _ = telemetry.MeasureAttempt(command, static attempt => attempt.ObserveAttempt());

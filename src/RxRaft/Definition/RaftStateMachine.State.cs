@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace RxRaft;
@@ -86,11 +87,11 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     JsonSerializerOptions ISerializerSource.JsonOptions => JsonOptions;
 
-    ISerializer<TState> IStateMachine<TState, ICommand<TState>, RaftResult>.StateSerializer => StateSerializer;
+    ISerializer<TState> IReplicatedMachine<TState>.StateSerializer => StateSerializer;
 
-    ISerializer<ICommand<TState>> IStateMachine<TState, ICommand<TState>, RaftResult>.CommandSerializer => CommandSerializer;
+    ISerializer<ICommand<TState>> IStateMachine<TState>.CommandSerializer => CommandSerializer;
 
-    ISerializer<RaftResult> IStateMachine<TState, ICommand<TState>, RaftResult>.ResultSerializer => ResultSerializer;
+    ISerializer<RaftResult> IReplicatedMachine<TState>.ResultSerializer => ResultSerializer;
 
     /// <summary>Applies a command by calling its own <c>Apply</c>. Override it to add a rule for all commands.</summary>
     /// <typeparam name="TResult">The result that the command declares.</typeparam>
@@ -196,14 +197,16 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// <remarks>Runs on any thread, while commands are applied. An exception is shown in place of the tables.</remarks>
     public virtual IEnumerable<StateTable> Describe(TState state, DateTimeOffset now) => [];
 
-    (TState State, RaftResult Result) IStateMachine<TState, ICommand<TState>, RaftResult>.Apply(
-        TState state, ICommand<TState> command, ApplyContext context)
-    {
-        using var culture = InvariantScope.EnterAt(context.LibraryLevel);
-        return Apply(state, command, context);
-    }
+    object IReplicatedMachine<TState>.ReadCommand(ReadOnlyMemory<byte> bytes) => CommandSerializer.Deserialize(bytes);
 
-    TState IStateMachine<TState, ICommand<TState>, RaftResult>.ApplyRestore(TState state, bool isClone, ApplyContext context)
+    // The command comes from ReadCommand. A checked cast would search the interfaces of its class for each entry.
+    (TState State, RaftResult Result) IReplicatedMachine<TState>.ApplyCommand(TState state, object command, ApplyContext context) =>
+        ApplyInvariantly(state, Unsafe.As<ICommand<TState>>(command), context);
+
+    (TState State, RaftResult Result) IStateMachine<TState>.Apply(TState state, ICommand<TState> command, ApplyContext context) =>
+        ApplyInvariantly(state, command, context);
+
+    TState IReplicatedMachine<TState>.ApplyRestore(TState state, bool isClone, ApplyContext context)
     {
         ApplyContextExtensions.RestartIds();
         return ApplyRestore(state, isClone, context);
@@ -215,7 +218,7 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
         return GetNextTimer(state);
     }
 
-    ReadOnlyMemory<byte>? IStateMachine<TState, ICommand<TState>, RaftResult>.FindDueTimer(
+    ReadOnlyMemory<byte>? IReplicatedMachine<TState>.FindDueTimer(
         TState state, TimerKind clock, ApplyContext context, ReadOnlyMemory<byte> expected) =>
         new DueTimerCommand<TState>(this, clock, context).Find(state, expected);
 
@@ -285,6 +288,12 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     /// May be called on any thread, and several times for one type. The serializers must be thread-safe.
     /// </remarks>
     protected virtual ISerializer<T>? CreateSerializer<T>() => null;
+
+    private (TState State, RaftResult Result) ApplyInvariantly(TState state, ICommand<TState> command, ApplyContext context)
+    {
+        using var culture = InvariantScope.EnterAt(context.LibraryLevel);
+        return Apply(state, command, context);
+    }
 
     private StoredNameSerializer<TState, ICommand<TState>> CreateForCommands() =>
         new(commands, static command => command.GetType(), kind => kind.CreateCommandSerializer(this));

@@ -55,7 +55,7 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
     /// <summary>Writes a snapshot. <see cref="VerifyState"/> must follow.</summary>
     /// <returns>The stored results that were left out, because they would not be restored.</returns>
     /// <exception cref="SerializationLossException">The state uses something of a higher level, so a rollback would fail.</exception>
-    public Option<DroppedResults> Write(ReplicatedState<TState, RaftResult> state, IBufferWriter<byte> writer)
+    public Option<DroppedResults> Write(ReplicatedState<TState> state, IBufferWriter<byte> writer)
     {
         var level = Math.Max(state.FeatureLevel, stateMachine.MinFeatureLevel);
         if (stateMachine.Contract.State.HighestLevel > level && Inspect(state.State, level).DescribePrematureUse(level) is { } problem)
@@ -79,7 +79,7 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
     /// <summary>Writes a snapshot into memory, and checks it.</summary>
     /// <inheritdoc cref="Write" path="/returns"/>
     /// <inheritdoc cref="VerifyState" path="/exception"/>
-    public Option<DroppedResults> VerifyInMemory(ReplicatedState<TState, RaftResult> state)
+    public Option<DroppedResults> VerifyInMemory(ReplicatedState<TState> state)
     {
         var buffer = new ArrayBufferWriter<byte>();
         var dropped = Write(state, buffer);

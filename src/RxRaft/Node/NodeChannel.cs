@@ -20,7 +20,7 @@ internal sealed class NodeChannel<TState> : IStateChannel<TState>
         queries = new(node.Queries, node.LiveQueries, runtime.Clients.Internal, runtime.Threads.Observers, Observables);
     }
 
-    public ICommandChannel<ICommand<TState>, RaftResult> Commands { get; }
+    public ICommandChannel<TState> Commands { get; }
 
     public AbandonedCommands Abandoned { get; }
 

@@ -50,7 +50,7 @@ internal interface IStateMachineNodeVisitor<out T>
 internal sealed class StateMachineNode<TState> : StateMachineNode
 {
     private readonly Subject<(LogIndex Index, TState State)> states = new();
-    private readonly CommandProposer<ICommand<TState>, RaftResult> internalProposer;
+    private readonly CommandProposer<TState> internalProposer;
     private readonly StateMachineProgress progress;
 
     public StateMachineNode(NodeStateMachines machines, RaftStateMachine<TState> definition)
@@ -79,7 +79,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
     /// <summary>Only for the thread that applies commands.</summary>
     public EntryApplier<TState> Applier { get; }
 
-    public ShortageGate<RaftResult> Shortages { get; }
+    public ShortageGate Shortages { get; }
 
     public QueryTable<TState> Queries { get; }
 

@@ -10,7 +10,7 @@ namespace RxRaft;
 /// Such a command may still be in a queue, a message or a log, so a linearizable read can overtake it. The next read therefore closes the
 /// command's session first (§6.3). The command is then applied before the read, or never. A client that does not read pays nothing.
 /// </remarks>
-/// <param name="getTime">See <see cref="ICommandChannel{TCommand, TResult}.CoarseTime"/>.</param>
+/// <param name="getTime">See <see cref="ICommandChannel{TState}.CoarseTime"/>.</param>
 /// <param name="close">Makes one attempt to close a session.</param>
 internal sealed class AbandonedCommands(
     IRequestChannel requests, Func<MonotonicTime> getTime, Func<ClientSession, Task<RequestOutcome>> close)
@@ -29,7 +29,7 @@ internal sealed class AbandonedCommands(
     /// <summary>Whether a read can begin at once.</summary>
     public bool IsEmpty => isEmpty;
 
-    public static AbandonedCommands Create<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel)
+    public static AbandonedCommands Create<TState>(ICommandChannel<TState> channel)
     {
         return new(channel.Requests, () => channel.CoarseTime, CloseAsync);
 

@@ -3,14 +3,14 @@ using System.Threading.Tasks;
 namespace RxRaft;
 
 /// <summary>A command on its way to the cluster: what all its attempts repeat, and what they have shown. One thread at a time.</summary>
-internal abstract class ClientCommand<TResult> : PendingRequest<TResult>
+internal abstract class ClientCommand : PendingRequest<RaftResult>
 {
     private int attemptsWithEffect;         // those that have not ended, or whose outcome does not exclude an effect
 
     protected ClientCommand() { }
 
     /// <summary>Creates the same command with the same history, for an attempt that must not get the outcome of an earlier one.</summary>
-    protected ClientCommand(ClientCommand<TResult> earlier) => (Prepared, Session, Request, attemptsWithEffect) =
+    protected ClientCommand(ClientCommand earlier) => (Prepared, Session, Request, attemptsWithEffect) =
         (earlier.Prepared, earlier.Session, earlier.Request, earlier.attemptsWithEffect);
 
     public PreparedCommand Prepared { get; set; }
@@ -27,9 +27,9 @@ internal abstract class ClientCommand<TResult> : PendingRequest<TResult>
     public void BeginAttempt() => attemptsWithEffect++;
 
     /// <summary>Records the outcome of an attempt. An attempt for which this is not called may have had an effect.</summary>
-    public void EndAttempt(RequestOutcome<TResult> outcome)
+    public void EndAttempt(RequestOutcome<RaftResult> outcome)
     {
-        if (outcome is RequestOutcome<TResult>.SessionExpired) Session?.HasExpired = true;
+        if (outcome is RequestOutcome<RaftResult>.SessionExpired) Session?.HasExpired = true;
         if (outcome.HadNoEffect) attemptsWithEffect--;
     }
 

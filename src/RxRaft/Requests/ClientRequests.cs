@@ -59,7 +59,7 @@ internal sealed class ClientRequests : IRequestChannel
     public CancellationToken Closed => closed.Token;
 
     /// <summary>Submits one attempt of a command of a caller in this process. The command gets the outcome.</summary>
-    public void Propose<TResult>(ClientCommand<TResult> command, ReadOnlyMemory<byte> bytes, IdempotencyKey? key, Fence[]? fences)
+    public void Propose(ClientCommand command, ReadOnlyMemory<byte> bytes, IdempotencyKey? key, Fence[]? fences)
     {
         command.BeginWait(Pending, threads);
         EndIfRefusedOrCancelled(command, isQueued: Queue.TryAdd(command, bytes, key, Pending, fences));

@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <remarks>§6.3. Thread-safe.</remarks>
 /// <param name="id">The id that the cluster has given it.</param>
 /// <param name="lifetime">See <see cref="Payload.OpenSession.Lifetime"/>.</param>
-/// <param name="openedAt">All times are those of <see cref="ICommandChannel{TCommand, TResult}.CoarseTime"/>.</param>
+/// <param name="openedAt">All times are those of <see cref="ICommandChannel{TState}.CoarseTime"/>.</param>
 internal sealed class ClientSession(SessionId id, TimeSpan lifetime, MonotonicTime openedAt)
 {
     private readonly Lock gate = new();

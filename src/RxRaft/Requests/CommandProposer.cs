@@ -13,7 +13,7 @@ namespace RxRaft;
 /// </remarks>
 /// <param name="channel">Carries the attempts.</param>
 /// <param name="abandoned">Gets the commands whose calls end without an outcome; null if no read depends on them.</param>
-internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel, AbandonedCommands? abandoned = null)
+internal sealed class CommandProposer<TState>(ICommandChannel<TState> channel, AbandonedCommands? abandoned = null)
 {
     private readonly IRequestChannel requests = channel.Requests;
     private readonly Lock gate = new();
@@ -24,23 +24,23 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     /// <param name="select">Also gets the class of the command. It may throw only an <see cref="ArgumentException"/>.</param>
     /// <param name="onTimeout">With null, the first timeout ends the call.</param>
     public Task<T> Propose<T>(
-        TCommand value, CommandKey? idempotencyKey, Func<Type, TResult, T> select, TimeoutHandler? onTimeout,
+        ICommand<TState> value, CommandKey? idempotencyKey, Func<Type, RaftResult, T> select, TimeoutHandler? onTimeout,
         CancellationToken cancellationToken)
     {
-        var call = new Call<T>(this, value!.GetType(), select, onTimeout) { CancellationToken = cancellationToken };
+        var call = new Call<T>(this, value.GetType(), select, onTimeout) { CancellationToken = cancellationToken };
         Start(call, value, idempotencyKey);
         return call.Result;
     }
 
     /// <summary>Proposes a command, and returns the outcome of its first attempt.</summary>
-    public Task<RequestOutcome<TResult>> TryPropose(TCommand value, CancellationToken cancellationToken)
+    public Task<RequestOutcome<RaftResult>> TryPropose(ICommand<TState> value, CancellationToken cancellationToken)
     {
         var call = new CallWithoutRetries(this) { CancellationToken = cancellationToken };
         Start(call, value, idempotencyKey: null);
         return call.Outcome;
     }
 
-    private void Start(ClientCommand<TResult> command, TCommand value, CommandKey? idempotencyKey)
+    private void Start(ClientCommand command, ICommand<TState> value, CommandKey? idempotencyKey)
     {
         try
         {
@@ -57,7 +57,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
         }
     }
 
-    private void Attempt(ClientCommand<TResult> command)
+    private void Attempt(ClientCommand command)
     {
         command.BeginAttempt();
         command.Session ??= FindUsableSession();
@@ -67,15 +67,15 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
 
     private ClientSession? FindUsableSession() => session is { } open && open.IsUsable(channel.CoarseTime) ? open : null;
 
-    private void MarkSessionUsed(ClientCommand<TResult> command) => command.Session?.MarkUsed(channel.CoarseTime);
+    private void MarkSessionUsed(ClientCommand command) => command.Session?.MarkUsed(channel.CoarseTime);
 
-    private void NoteIfAbandoned(ClientCommand<TResult> command, Exception failure)
+    private void NoteIfAbandoned(ClientCommand command, Exception failure)
     {
         var hasOutcome = failure is CommandFailedException or ResultLostException;
         if (command is { MayBeApplied: true, Request.HasSession: true } && !hasOutcome) abandoned?.Add(command.Session!);
     }
 
-    private async Task Retry(ClientCommand<TResult> command, int failures, TimeoutHandler? onTimeout)
+    private async Task Retry(ClientCommand command, int failures, TimeoutHandler? onTimeout)
     {
         try
         {
@@ -98,7 +98,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
         }
     }
 
-    private void OpenSessionAndSend(ClientCommand<TResult> command) =>
+    private void OpenSessionAndSend(ClientCommand command) =>
         command.ContinueAfter(WaitForSession(command.Deadline, command.CancellationToken), outcome =>
         {
             command.Session = (outcome as RequestOutcome<ClientSession>.Applied)?.Result;
@@ -138,15 +138,15 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
 
     /// <summary>One call of <see cref="Propose"/>.</summary>
     private sealed class Call<T>(
-        CommandProposer<TCommand, TResult> client, Type commandType, Func<Type, TResult, T> select, TimeoutHandler? onTimeout)
-        : ClientCommand<TResult>
+        CommandProposer<TState> client, Type commandType, Func<Type, RaftResult, T> select, TimeoutHandler? onTimeout)
+        : ClientCommand
     {
         private readonly TaskCompletionSource<T> completion = new(client.requests.CallerTaskOptions);
         private int failures;
 
         public Task<T> Result => completion.Task;
 
-        public override void OnOutcome(RequestOutcome<TResult> outcome)
+        public override void OnOutcome(RequestOutcome<RaftResult> outcome)
         {
             if (outcome.HasResult)
             {
@@ -158,7 +158,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
 
             // A new session does not know what the expired one has applied.
             EndAttempt(outcome);
-            var needsNewSession = outcome is RequestOutcome<TResult>.SessionExpired && !MayBeApplied;
+            var needsNewSession = outcome is RequestOutcome<RaftResult>.SessionExpired && !MayBeApplied;
             if (needsNewSession) LeaveSession();
             if (needsNewSession || outcome.IsRetryable) _ = client.Retry(this, ++failures, onTimeout);
             else OnFailure(outcome.ToException());
@@ -175,7 +175,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
             completion.SetFailure(failure);
         }
 
-        private void Complete(TResult result)
+        private void Complete(RaftResult result)
         {
             try
             {
@@ -189,13 +189,13 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     }
 
     /// <summary>One call of <see cref="TryPropose"/>.</summary>
-    private sealed class CallWithoutRetries(CommandProposer<TCommand, TResult> client) : ClientCommand<TResult>
+    private sealed class CallWithoutRetries(CommandProposer<TState> client) : ClientCommand
     {
-        private readonly TaskCompletionSource<RequestOutcome<TResult>> completion = new();
+        private readonly TaskCompletionSource<RequestOutcome<RaftResult>> completion = new();
 
-        public Task<RequestOutcome<TResult>> Outcome => completion.Task;
+        public Task<RequestOutcome<RaftResult>> Outcome => completion.Task;
 
-        public override void OnOutcome(RequestOutcome<TResult> outcome)
+        public override void OnOutcome(RequestOutcome<RaftResult> outcome)
         {
             if (outcome.HasResult) client.MarkSessionUsed(this);
             EndAttempt(outcome);

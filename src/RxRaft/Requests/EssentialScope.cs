@@ -2,7 +2,7 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Makes the commands of an async flow essential, until it is disposed. See <see cref="ShortageGate{TResult}"/>.</summary>
+/// <summary>Makes the commands of an async flow essential, until it is disposed. See <see cref="ShortageGate"/>.</summary>
 /// <remarks>For the handler of an outbox. If it could not record its result, its item would stay, and its work would be repeated.</remarks>
 internal sealed class EssentialScope : IDisposable
 {

@@ -4,8 +4,8 @@ using System.Threading.Tasks;
 namespace RxRaft;
 
 /// <summary>Carries single attempts of a client to the cluster: through the node in this process, or over the network.</summary>
-/// <remarks>Thread-safe. It never retries: <see cref="CommandProposer{TCommand, TResult}"/> does.</remarks>
-internal interface ICommandChannel<in TCommand, TResult>
+/// <remarks>Thread-safe. It never retries: <see cref="CommandProposer{TState}"/> does.</remarks>
+internal interface ICommandChannel<TState>
 {
     /// <summary>Limits the time of the attempts, and backs off between them.</summary>
     IRequestChannel Requests { get; }
@@ -22,7 +22,7 @@ internal interface ICommandChannel<in TCommand, TResult>
     /// <summary>Serializes a command.</summary>
     /// <param name="command">The caller's command.</param>
     /// <param name="idempotencyKey">Null if the caller gave none.</param>
-    PreparedCommand Prepare(TCommand command, CommandKey? idempotencyKey);
+    PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey);
 
     /// <summary>Makes one attempt to open a session.</summary>
     /// <param name="isOrdered">See <see cref="Payload.OpenSession.IsOrdered"/>.</param>
@@ -43,5 +43,5 @@ internal interface ICommandChannel<in TCommand, TResult>
     /// Unless this throws, the command gets one call of <c>OnOutcome</c> or <c>OnFailure</c>: now, or on any thread. A command without a
     /// session is not proposed. It must have a key, whose earlier result it gets in a shortage.
     /// </remarks>
-    void Send(ClientCommand<TResult> command);
+    void Send(ClientCommand command);
 }

@@ -8,8 +8,8 @@ namespace RxRaft;
 /// <param name="keyLimit">Says how many idempotency keys fit into the memory.</param>
 internal sealed class LocalChannel<TState>(
     LocalNodeView node, ClientRequests requests, IStateMachine<TState> stateMachine, Func<TimeSpan> getElapsedTime,
-    KeyLimit keyLimit, ShortageGate<RaftResult> gate, string machineName)
-    : ICommandChannel<ICommand<TState>, RaftResult>
+    KeyLimit keyLimit, ShortageGate gate, string machineName)
+    : ICommandChannel<TState>
 {
     public IRequestChannel Requests => requests;
 
@@ -45,7 +45,7 @@ internal sealed class LocalChannel<TState>(
         Payload.ClaimStream claim, ulong clusterIdentity, Deadline deadline, CancellationToken cancellationToken) =>
         requests.ClaimStream(claim, deadline, cancellationToken);
 
-    public void Send(ClientCommand<RaftResult> command)
+    public void Send(ClientCommand command)
     {
         if (gate.TryEnd(command, command.Prepared.IsEssential, command.Prepared.Key, requests)) return;
 
@@ -54,7 +54,7 @@ internal sealed class LocalChannel<TState>(
         else Submit(command);
     }
 
-    private void Submit(ClientCommand<RaftResult> command)
+    private void Submit(ClientCommand command)
     {
         IdempotencyKey? key = command.Prepared.Key is { } given
             ? given.ForAttempt(node.State, keyLimit, getElapsedTime(), callAge: node.Now - given.CallStart)
@@ -63,7 +63,7 @@ internal sealed class LocalChannel<TState>(
     }
 
     /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>
-    private void CheckLevelAndSubmit(ClientCommand<RaftResult> command) =>
+    private void CheckLevelAndSubmit(ClientCommand command) =>
         command.ContinueAfter(requests.Confirm(command.Deadline, command.CancellationToken), read =>
         {
             if (read is not RequestOutcome<bool>.Applied) command.EndUnsent(read);
@@ -71,7 +71,7 @@ internal sealed class LocalChannel<TState>(
             else RejectForLevel(command, reason);
         });
 
-    private void RejectForLevel(ClientCommand<RaftResult> command, string reason)
+    private void RejectForLevel(ClientCommand command, string reason)
     {
         var explained = command.Prepared.AddRemedy(reason, node.State.CommittedMetadata.GetFeatureLevel(machineName));
         command.OnOutcome(new RequestOutcome<RaftResult>.Rejected(RejectionCause.UnsupportedFeatureLevel, explained));

@@ -80,7 +80,7 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     }
 
     /// <summary>Ends an attempt with its outcome. Runs the client's code, and never throws.</summary>
-    /// <remarks>For <c>ProposeAsync</c>, this is <see cref="CommandProposer{TCommand, TResult}.Call{T}.OnOutcome"/>.</remarks>
+    /// <remarks>For <c>ProposeAsync</c>, this is <see cref="CommandProposer{TState}.Call{T}.OnOutcome"/>.</remarks>
     public abstract void OnOutcome(RequestOutcome<T> outcome);
 
     /// <summary>Ends an attempt that has no outcome, such as a cancelled one. Runs the client's code, and never throws.</summary>

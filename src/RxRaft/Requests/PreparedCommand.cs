@@ -19,7 +19,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>The leases that must hold when it is applied; null if there are none.</summary>
     public HeldLease[]? Leases { get; init; }
 
-    /// <summary>Whether it passes the <see cref="ShortageGate{TResult}"/>. Only a node sets this, never a remote client.</summary>
+    /// <summary>Whether it passes the <see cref="ShortageGate"/>. Only a node sets this, never a remote client.</summary>
     public bool IsEssential { get; init; }
 
     /// <summary>

@@ -57,8 +57,8 @@ internal sealed class RequestQueue(Limits? limits = null)
     /// <param name="pending">Gets the command.</param>
     /// <param name="fences">Null if the command has none. Otherwise it is not packed.</param>
     /// <returns>False if an earlier attempt is still pending. Then nothing was added.</returns>
-    public bool TryAdd<TResult>(
-        ClientCommand<TResult> command, ReadOnlyMemory<byte> bytes, IdempotencyKey? key, PendingRequests pending, Fence[]? fences = null)
+    public bool TryAdd(
+        ClientCommand command, ReadOnlyMemory<byte> bytes, IdempotencyKey? key, PendingRequests pending, Fence[]? fences = null)
     {
         // Another thread may continue with the command as soon as it is pending.
         var session = command.Session!;

@@ -6,20 +6,20 @@ namespace RxRaft;
 /// <remarks>Every command passes it at the node that has read it, from a local caller or from a remote client.</remarks>
 /// <param name="isMeasuring">Whether the state may be full, so that ordinary commands wait for its measurement.</param>
 /// <param name="findOutcome">Returns the stored outcome for a key, or null. Only for the thread that applies commands.</param>
-internal sealed class ShortageGate<TResult>(
-    LocalNodeView node, Func<bool> isMeasuring, Func<CommandKey, RequestOutcome<TResult>?> findOutcome)
+internal sealed class ShortageGate(
+    LocalNodeView node, Func<bool> isMeasuring, Func<CommandKey, RequestOutcome<RaftResult>?> findOutcome)
 {
     /// <summary>Ends an attempt that must not be proposed, now or later.</summary>
     /// <param name="key">The command's idempotency key; null if it has none.</param>
     /// <returns>False if the attempt may be proposed.</returns>
-    public bool TryEnd(PendingRequest<TResult> attempt, bool isEssential, CommandKey? key, ClientRequests requests)
+    public bool TryEnd(PendingRequest<RaftResult> attempt, bool isEssential, CommandKey? key, ClientRequests requests)
     {
         var state = node.State;
         var refusal = SpaceShortage.FindRefusal(state, isEssential)
             ?? (RequestOutcome?)(!isEssential && isMeasuring() ? CreateBusy(state.Self) : null);
         if (refusal is null) return false;
 
-        if (key is null) attempt.OnOutcome(RequestOutcome<TResult>.From(refusal));
+        if (key is null) attempt.OnOutcome(RequestOutcome<RaftResult>.From(refusal));
         else _ = EndWithEarlierOutcome(attempt, key, refusal, requests);
         return true;
     }
@@ -28,12 +28,12 @@ internal sealed class ShortageGate<TResult>(
 
     /// <summary>A refusal tells the caller that it may repeat the command at any time. That is true only if its key is unknown.</summary>
     private async Task EndWithEarlierOutcome(
-        PendingRequest<TResult> attempt, CommandKey key, RequestOutcome refusal, ClientRequests requests)
+        PendingRequest<RaftResult> attempt, CommandKey key, RequestOutcome refusal, ClientRequests requests)
     {
         try
         {
             var read = await requests.Read(() => findOutcome(key), attempt.Deadline, attempt.CancellationToken).ContinueInline();
-            if (read.HasResult) attempt.OnOutcome(read.GetResult() ?? RequestOutcome<TResult>.From(refusal));
+            if (read.HasResult) attempt.OnOutcome(read.GetResult() ?? RequestOutcome<RaftResult>.From(refusal));
             else attempt.EndUnsent(read);
         }
         catch (Exception failure)

@@ -4,18 +4,18 @@ using System.Text;
 namespace RxRaft;
 
 /// <summary>Serializes each recent result once for all remote subscribers of a node. Thread-safe.</summary>
-internal sealed class ChangeEncoder<TResult>(ISerializer<TResult> serializer, int maxFrameBytes, int windowBytes)
+internal sealed class ChangeEncoder(ISerializer<RaftResult> serializer, int maxFrameBytes, int windowBytes)
 {
     private readonly RecentValues<Encoded> results = new(windowBytes);
 
     /// <summary>Returns the record of a command.</summary>
-    public ChangeRecord Encode(FeedPosition position, AppliedCommand<TResult> applied)
+    public ChangeRecord Encode(FeedPosition position, AppliedCommand applied)
     {
         if (!results.TryGet(position, out var result)) result = results.Add(position, EncodeResult(applied.Result));
         return new(applied.Index, applied.Bytes, result.Bytes, result.IsLost, applied.UtcTicks);
     }
 
-    private Encoded EncodeResult(TResult result)
+    private Encoded EncodeResult(RaftResult result)
     {
         try
         {
@@ -29,6 +29,6 @@ internal sealed class ChangeEncoder<TResult>(ISerializer<TResult> serializer, in
         }
     }
 
-    [method: DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(ChangeEncoder<>.Encoded))]  // to measure it natively
+    [method: DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(ChangeEncoder.Encoded))]  // to measure it natively
     private sealed record Encoded(byte[] Bytes, bool IsLost);
 }

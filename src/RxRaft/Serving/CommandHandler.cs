@@ -205,7 +205,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
 
         var request = new RequestId(new(command.Session.Id), command.Sequence);
         var key = prepared.Key?.ForAttempt(node.State, node.KeyLimit, new(command.Key.KnownTime), new(command.Key.CallAge));
-        var attempt = new RemoteCommand<RaftResult>(request, target, createReply)
+        var attempt = new RemoteCommand(request, target, createReply)
         {
             Deadline = machine.Requests.CreateDeadline(),
             CancellationToken = cancellationToken,
@@ -223,7 +223,7 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
     private void AnswerFromKey(
         CommandKey key, ReplyTarget target, Func<RequestOutcome<RaftResult>, Reply> createReply, CancellationToken cancellationToken)
     {
-        var attempt = new RemoteCommand<RaftResult>(request: default, target, createReply)
+        var attempt = new RemoteCommand(request: default, target, createReply)
         {
             Deadline = machine.Requests.CreateDeadline(),
             CancellationToken = cancellationToken,

@@ -24,7 +24,7 @@ internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder S
 
 /// <summary>What all subscriptions of a node share.</summary>
 internal sealed record FeedSource<TState>(
-    NodeFeed<TState> Feed, IStateMachine<TState> StateMachine, ChangeEncoder<RaftResult> Encoder, int MaxFrameBytes);
+    NodeFeed<TState> Feed, IStateMachine<TState> StateMachine, ChangeEncoder Encoder, int MaxFrameBytes);
 
 /// <inheritdoc cref="IFeedSender"/>
 /// <remarks>

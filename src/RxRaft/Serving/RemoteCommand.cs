@@ -4,22 +4,22 @@ using RxRaft.Wire;
 namespace RxRaft;
 
 /// <summary>One attempt of a remote client's command, which waits for its outcome at a node.</summary>
-internal sealed class RemoteCommand<TResult> : PendingRequest<TResult>
+internal sealed class RemoteCommand : PendingRequest<RaftResult>
 {
     private readonly ReplyTarget target;
-    private readonly Func<RequestOutcome<TResult>, Reply> createReply;
-    private TaskCompletionSource<RequestOutcome<TResult>>? observer;
+    private readonly Func<RequestOutcome<RaftResult>, Reply> createReply;
+    private TaskCompletionSource<RequestOutcome<RaftResult>>? observer;
 
-    public RemoteCommand(RequestId request, ReplyTarget target, Func<RequestOutcome<TResult>, Reply> createReply) =>
+    public RemoteCommand(RequestId request, ReplyTarget target, Func<RequestOutcome<RaftResult>, Reply> createReply) =>
         (Request, this.target, this.createReply) = (request, target, createReply);
 
     /// <summary>Null if the attempt is not measured.</summary>
     public LatencySampler.Sample? Latency { get; init; }
 
     /// <summary>Returns the outcome for metrics. Call it before the attempt.</summary>
-    public Task<RequestOutcome<TResult>> ObserveAttempt() => (observer = new()).Task;
+    public Task<RequestOutcome<RaftResult>> ObserveAttempt() => (observer = new()).Task;
 
-    public override void OnOutcome(RequestOutcome<TResult> outcome)
+    public override void OnOutcome(RequestOutcome<RaftResult> outcome)
     {
         LastOutcome = outcome;
         Latency?.Stop();

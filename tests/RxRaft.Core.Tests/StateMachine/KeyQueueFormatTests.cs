@@ -6,11 +6,13 @@ namespace RxRaft.Tests;
 /// <summary>§6.3: a snapshot contains the idempotency keys, in little space.</summary>
 public class KeyQueueFormatTests
 {
-    private const int ChunkLength = KeyQueue<string?>.ChunkLength;
+    private const int ChunkLength = KeyQueue.ChunkLength;
 
-    private readonly IndexedKeyQueue<string?> queue = new(Ms(100), featureLevel: 1);
+    private static readonly ISerializer<RaftResult> Results = TextResults.CreateSerializer(TextStateMachine.Instance.ResultFormat);
+
+    private readonly IndexedKeyQueue queue = new(Ms(100), featureLevel: 1);
     private readonly Random random = new(1);
-    private string? unreadable;
+    private RaftResult? unreadable;
 
     [Theory]
     [InlineData(3)]
@@ -23,7 +25,7 @@ public class KeyQueueFormatTests
             for (var i = 0; i < removed; i++) queue.RemoveFirst();
 
             var bytes = new SequenceReader<byte>(new(Write(out _)));
-            var read = KeyQueueFormat<string?>.Read(CreateOutcomes(), ref bytes);
+            var read = KeyQueueFormat.Read(CreateOutcomes(), ref bytes);
 
             Assert.Equal(GetKeys(queue.ToImmutable()), GetKeys(read));
             Assert.True(bytes.End);
@@ -34,7 +36,7 @@ public class KeyQueueFormatTests
     public void Dropped_result_is_reported_by_each_snapshot()
     {
         Add(ChunkLength, resultLength: 10);
-        unreadable = ((RequestOutcome<string?>.Applied)queue.ToImmutable()[7].Outcome.Expand(featureLevel: 1)).Result;
+        unreadable = ((RequestOutcome<RaftResult>.Applied)queue.ToImmutable()[7].Outcome.Expand(featureLevel: 1)).Result;
 
         Write(out var first);
         Write(out var second);
@@ -50,7 +52,7 @@ public class KeyQueueFormatTests
         Assert.InRange(Write(out _).Length / (double)queue.Count, 16, 18);
     }
 
-    private static KeyedResult<string?>[] GetKeys(KeyQueue<string?> keys) => [.. Enumerable.Range(0, keys.Count).Select(i => keys[i])];
+    private static KeyedResult[] GetKeys(KeyQueue keys) => [.. Enumerable.Range(0, keys.Count).Select(i => keys[i])];
 
     private void Add(int count, int resultLength = 3)
     {
@@ -58,11 +60,11 @@ public class KeyQueueFormatTests
         {
             var time = queue.Count == 0 ? Ms(5) : queue.ToImmutable()[queue.Count - 1].AppliedAt + Ms(i % 100 == 0 ? 1 : 0);
             var result = random.GetString("0123456789", resultLength);
-            queue.Add(new((ulong)random.NextInt64(), (ulong)random.NextInt64(), time, new(new RequestOutcome<string?>.Applied(result))));
+            queue.Add(new((ulong)random.NextInt64(), (ulong)random.NextInt64(), time, new(TextResults.Applied(result))));
         }
     }
 
-    private StoredOutcomeFormat<string?> CreateOutcomes() => new(TextStateMachine.Instance.ResultSerializer, 1, (result, _) =>
+    private StoredOutcomeFormat CreateOutcomes() => new(Results, 1, (result, _) =>
     {
         if (result == unreadable) throw new FormatException();
     });
@@ -70,7 +72,7 @@ public class KeyQueueFormatTests
     private byte[] Write(out int droppedCount)
     {
         var (buffer, outcomes) = (new ArrayBufferWriter<byte>(), CreateOutcomes());
-        KeyQueueFormat<string?>.Write(buffer, outcomes, queue.ToImmutable());
+        KeyQueueFormat.Write(buffer, outcomes, queue.ToImmutable());
         droppedCount = outcomes.Dropped.Match(dropped => dropped.Count, 0);
         return buffer.WrittenSpan.ToArray();
     }

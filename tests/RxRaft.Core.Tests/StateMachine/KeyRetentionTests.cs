@@ -8,7 +8,7 @@ public class KeyRetentionTests
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1), Lifetime = 5 * Minute, Week = TimeSpan.FromDays(7);
     private static readonly TimeSpan Tick = new(1);
 
-    private ReplicatedState<string, string?> replica = ReplicatedState.CreateInitial(TextStateMachine.Instance) with { LibraryLevel = 2 };
+    private ReplicatedState<string> replica = ReplicatedState.CreateInitial(TextStateMachine.Instance) with { LibraryLevel = 2 };
     private DateTimeOffset wallClock = new(2030, 1, 1, 0, 0, 0, default);
     private TimeSpan pause;
     private int room = 100, maxKeys = 100;
@@ -220,16 +220,16 @@ public class KeyRetentionTests
             Fingerprint = fingerprint,
             StartedAt = start is { } time ? KeyRules.ToMilliseconds(time) : 0,
         });
-        return outcome.HasResult ? null : Assert.IsType<RequestOutcome<string?>.Rejected>(outcome).Cause;
+        return outcome.HasResult ? null : Assert.IsType<RequestOutcome<RaftResult>.Rejected>(outcome).Cause;
     }
 
-    private RequestOutcome<string?> Apply(IdempotencyKey? key)
+    private RequestOutcome<RaftResult> Apply(IdempotencyKey? key)
     {
         var command = TextStateMachine.CreateCommand(SessionId.None, 1, "a");
         (replica, var outcome) =
             replica.Apply(command with { Key = key, TimeSincePrevious = pause, WallClock = KeyRules.ToMilliseconds(wallClock) });
         pause = TimeSpan.Zero;
-        return (RequestOutcome<string?>)outcome.Case!;
+        return (RequestOutcome<RaftResult>)outcome.Case!;
     }
 
     private ReadOnlyMemory<byte> Write()

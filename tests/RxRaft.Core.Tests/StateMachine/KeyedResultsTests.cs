@@ -10,7 +10,7 @@ public class KeyedResultsTests
     private static readonly IdempotencyKey Key = new(7, Ms(100), MaxKeys: 2);
 
     /// <summary>The key was applied at the time 0.</summary>
-    private readonly ReplicatedState<string, string?> first =
+    private readonly ReplicatedState<string> first =
         ReplicatedState.CreateInitial(TextStateMachine.Instance).Apply(CreateCommand(Key, after: 0)).Replica;
 
     [Theory]
@@ -29,7 +29,7 @@ public class KeyedResultsTests
         var (replica, outcome) = first.Apply(CreateCommand(retry, after: 500));
 
         Assert.Equal(expected, replica.State);
-        Assert.Equal(expected == "a", outcome.Case is RequestOutcome<string?>.Rejected { Cause: RejectionCause.IdempotencyKeyExpired });
+        Assert.Equal(expected == "a", outcome.Case is RequestOutcome<RaftResult>.Rejected { Cause: RejectionCause.IdempotencyKeyExpired });
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public class KeyedResultsTests
         var (replica, outcome) = first.Apply(CreateCommand(Key, after: 500));
 
         Assert.Equal("a", replica.State);
-        Assert.IsType<RequestOutcome<string?>.Unknown>(outcome.Case);
+        Assert.IsType<RequestOutcome<RaftResult>.Unknown>(outcome.Case);
     }
 
     [Fact]
@@ -72,11 +72,11 @@ public class KeyedResultsTests
     [Fact]
     public void Keys_with_similar_hashes_do_not_take_quadratic_time()
     {
-        var (table, clock) = (new KeyTable<int>(KeyedResults<int>.Empty), System.Diagnostics.Stopwatch.StartNew());
+        var (table, clock) = (new KeyTable(KeyedResults.Empty), System.Diagnostics.Stopwatch.StartNew());
         for (var i = 0UL; i < 400_000; i++)
         {
             Assert.Null(table.Find(i));
-            table.Add(new(i, Ms(1_000), 1), TimeSpan.Zero, featureLevel: 1, new RequestOutcome<int>.Applied(0));
+            table.Add(new(i, Ms(1_000), 1), TimeSpan.Zero, featureLevel: 1, TextResults.Applied(null));
             Assert.True(clock.Elapsed < TimeSpan.FromSeconds(30));      // it takes 0.1 s
         }
     }
@@ -85,7 +85,7 @@ public class KeyedResultsTests
     [Fact]
     public void Table_finds_exactly_the_keys_that_have_not_expired()
     {
-        var (random, table, model) = (new Random(1), new KeyTable<int>(KeyedResults<int>.Empty), new Dictionary<UInt128, TimeSpan>());
+        var (random, table, model) = (new Random(1), new KeyTable(KeyedResults.Empty), new Dictionary<UInt128, TimeSpan>());
         var now = TimeSpan.Zero;
         for (var i = 0; i < 20_000; i++)
         {
@@ -99,7 +99,7 @@ public class KeyedResultsTests
             Assert.Equal(isKnown, table.Find(key.Hash) is not null);
             if (isKnown) continue;
 
-            table.Add(key, now, featureLevel: 1, new RequestOutcome<int>.Applied(i));
+            table.Add(key, now, featureLevel: 1, TextResults.Applied($"{i}"));
             model[key.Hash] = now + key.Lifetime;
         }
 

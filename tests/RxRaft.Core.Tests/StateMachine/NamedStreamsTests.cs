@@ -5,7 +5,7 @@ namespace RxRaft.Tests;
 /// <summary>A claim ends the previous session of a stream and returns its exact count, whatever the order in the log is.</summary>
 public sealed class NamedStreamsTests
 {
-    private ReplicatedState<string, string?> state = ReplicatedState.CreateInitial(TextStateMachine.Instance);
+    private ReplicatedState<string> state = ReplicatedState.CreateInitial(TextStateMachine.Instance);
 
     [Fact]
     public void Command_of_the_previous_run_is_not_applied_after_the_claim()

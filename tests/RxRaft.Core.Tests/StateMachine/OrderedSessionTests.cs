@@ -5,7 +5,7 @@ namespace RxRaft.Tests;
 /// <summary>An ordered session applies a command only directly after the one before it, whatever the order in the log is.</summary>
 public class OrderedSessionTests
 {
-    private static readonly ReplicatedState<string, string?> Opened =
+    private static readonly ReplicatedState<string> Opened =
         ReplicatedState.CreateInitial(TextStateMachine.Instance).OpenOrderedSession();
 
     private static readonly SessionId Ordered = new(1);
@@ -15,7 +15,7 @@ public class OrderedSessionTests
     {
         var (after, outcome) = Opened.Apply(TextStateMachine.CreateCommand(Ordered, 2, "b"));
 
-        Assert.Equal(new RequestOutcome<string?>.Unknown(), outcome);
+        Assert.Equal(new RequestOutcome<RaftResult>.Unknown(), outcome);
         Assert.Equal(Opened.State, after.State);
         Assert.Equal(Opened.Sessions.ById[Ordered] with { LastUsedTime = TimeSpan.Zero }, after.Sessions.ById[Ordered]);
     }
@@ -63,18 +63,18 @@ public class OrderedSessionTests
 
     private static Payload.Command Withdraw(ulong sequence, byte amount) => new(new(Ordered, sequence), 1, new[] { amount });
 
-    private sealed class Withdrawals : IStateMachine<byte, byte, byte>, ISerializer<byte>
+    private sealed class Withdrawals : IReplicatedMachine<byte>, ISerializer<byte>
     {
         public byte InitialState => 10;
 
         public ISerializer<byte> StateSerializer => this;
 
-        public ISerializer<byte> CommandSerializer => this;
+        public ISerializer<RaftResult> ResultSerializer => TextResults.CreateSerializer(TextStateMachine.Instance.ResultFormat);
 
-        public ISerializer<byte> ResultSerializer => this;
+        public object ReadCommand(ReadOnlyMemory<byte> bytes) => Deserialize(bytes);
 
-        public (byte State, byte Result) Apply(byte state, byte command, ApplyContext context) =>
-            (checked((byte)(state - command)), command);
+        public (byte State, RaftResult Result) ApplyCommand(byte state, object command, ApplyContext context) =>
+            (checked((byte)(state - (byte)command)), TextResults.Create("paid"));
 
         public void Serialize(byte value, IBufferWriter<byte> writer) => writer.Write([value]);
 

@@ -6,7 +6,7 @@ namespace RxRaft.Tests;
 /// <summary>§5.1, §6.3: a snapshot contains the whole replicated state, with the client sessions.</summary>
 public class ReplicatedStateFormatTests
 {
-    private static readonly ReplicatedState<string, string?> Sample = ReplicatedState.CreateInitial(TextStateMachine.Instance)
+    private static readonly ReplicatedState<string> Sample = ReplicatedState.CreateInitial(TextStateMachine.Instance)
         .OpenSession().OpenSession().Write(new(1), 1, "a").Write(new(1), 2, "b", firstUnanswered: 2).Write(new(2), 1, "c");
 
     [Fact]
@@ -17,7 +17,7 @@ public class ReplicatedStateFormatTests
         var (after, outcome) = read.Apply(TextStateMachine.CreateCommand(new(2), 1, "c"));
 
         Assert.Equal("abc", after.State);
-        Assert.Equal(new RequestOutcome<string?>.Applied("ab"), outcome);
+        Assert.Equal(TextResults.Applied("ab"), outcome);
         Assert.True(read.Apply(TextStateMachine.CreateCommand(new(1), 1, "a")).Outcome.IsNone);
     }
 
@@ -99,12 +99,12 @@ public class ReplicatedStateFormatTests
         return buffer.WrittenSpan.ToArray();
     }
 
-    private static byte[] Serialize(ReplicatedState<string, string?> state)
+    private static byte[] Serialize(ReplicatedState<string> state)
     {
         var buffer = new ArrayBufferWriter<byte>();
         ReplicatedStateFormat.Write(TextStateMachine.Instance, state, buffer);
         return buffer.WrittenSpan.ToArray();
     }
 
-    private static ReplicatedState<string, string?> Read(byte[] bytes) => ReplicatedStateFormat.Read(TextStateMachine.Instance, bytes);
+    private static ReplicatedState<string> Read(byte[] bytes) => ReplicatedStateFormat.Read(TextStateMachine.Instance, bytes);
 }

@@ -3,7 +3,7 @@ namespace RxRaft.Tests;
 /// <summary>§2.1: the replicated state is the result of applying the log, entry by entry.</summary>
 public class ReplicatedStateTests
 {
-    private static readonly ReplicatedState<string, string?> Empty = ReplicatedState.CreateInitial(TextStateMachine.Instance);
+    private static readonly ReplicatedState<string> Empty = ReplicatedState.CreateInitial(TextStateMachine.Instance);
 
     [Fact]
     public void Applying_a_command_updates_index_and_state_together()
@@ -46,8 +46,8 @@ public class ReplicatedStateTests
         var (first, firstOutcome) = Empty.Apply(TextStateMachine.CreateCommand(SessionId.None, 1, "a"));
         var (_, secondOutcome) = first.Apply(TextStateMachine.CreateCommand(SessionId.None, 2, "b"));
 
-        Assert.Equal(new RequestOutcome<string?>.Applied(null), firstOutcome);
-        Assert.Equal(new RequestOutcome<string?>.Applied("a"), secondOutcome);
+        Assert.Equal(TextResults.Applied(null), firstOutcome);
+        Assert.Equal(TextResults.Applied("a"), secondOutcome);
     }
 
     [Fact]

@@ -50,11 +50,11 @@ public class SequenceWindowTests
     [Fact]
     public void Result_that_the_client_has_received_is_not_found()
     {
-        var results = SessionResults<string>.Empty;
-        for (var number = 1ul; number <= 3; number++) results = results.Add(number, new RequestOutcome<string>.Applied($"{number}"));
+        var results = SessionResults.Empty;
+        for (var number = 1ul; number <= 3; number++) results = results.Add(number, TextResults.Applied($"{number}"));
 
         Assert.True(results.Find(1).IsSome);
         Assert.True(results.RemoveBelow(below: 2).Find(1).IsNone);
-        Assert.Equal(new RequestOutcome<string>.Applied("2"), results.RemoveBelow(below: 2).Find(2));
+        Assert.Equal(TextResults.Applied("2"), results.RemoveBelow(below: 2).Find(2));
     }
 }

@@ -9,7 +9,7 @@ public class SessionLifetimeTests
     private static readonly SessionId First = new(1), Second = new(2);
 
     /// <summary>Two sessions with lifetimes of 10 s and 100 s. Each has applied a command at time 0.</summary>
-    private static readonly ReplicatedState<string, string?> Used =
+    private static readonly ReplicatedState<string> Used =
         Apply(ReplicatedState.CreateInitial(TextStateMachine.Instance), Open(10), Open(100), Command(First, 1, 0), Command(Second, 1, 0));
 
     [Theory]
@@ -20,7 +20,7 @@ public class SessionLifetimeTests
         var state = Apply(Used, Command(Second, 2, seconds));
 
         Assert.Equal(isKept, state.Sessions.ById.ContainsKey(First));
-        Assert.Equal(!isKept, state.Apply(Command(First, 1, 0)).Outcome.Case is RequestOutcome<string?>.SessionExpired);
+        Assert.Equal(!isKept, state.Apply(Command(First, 1, 0)).Outcome.Case is RequestOutcome<RaftResult>.SessionExpired);
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public class SessionLifetimeTests
 
     [Fact]
     public void Retry_after_a_long_outage_gets_its_result() =>
-        Assert.Equal(new RequestOutcome<string?>.Applied(null), Used.Apply(Command(First, 1, 1_000)).Outcome);
+        Assert.Equal(TextResults.Applied(null), Used.Apply(Command(First, 1, 1_000)).Outcome);
 
     [Fact]
     public void Time_before_a_session_was_opened_does_not_count()
@@ -95,10 +95,10 @@ public class SessionLifetimeTests
     private static Payload.Command Command(SessionId session, ulong sequence, int secondsLater) =>
         TextStateMachine.CreateCommand(session, sequence, "x") with { TimeSincePrevious = TimeSpan.FromSeconds(secondsLater) };
 
-    private static ReplicatedState<string, string?> Apply(ReplicatedState<string, string?> state, params Payload[] payloads) =>
+    private static ReplicatedState<string> Apply(ReplicatedState<string> state, params Payload[] payloads) =>
         payloads.Aggregate(state, (current, payload) => current.Apply(payload).Replica);
 
-    private static ReplicatedState<string, string?> Restore(ReplicatedState<string, string?> state)
+    private static ReplicatedState<string> Restore(ReplicatedState<string> state)
     {
         var buffer = new ArrayBufferWriter<byte>();
         ReplicatedStateFormat.Write(TextStateMachine.Instance, state, buffer);

@@ -18,7 +18,7 @@ public class SessionTableModelTests
             var (oneByOne, expected) = ApplyOneByOne(entries);
 
             var (state, next) = (ReplicatedState.CreateInitial(TextStateMachine.Instance), 0);
-            var results = new List<Option<RequestOutcome<string?>>>();
+            var results = new List<Option<RequestOutcome<RaftResult>>>();
             for (var i = 0; next < entries.Length; next += batchSizes[i++ % batchSizes.Length])
             {
                 var batch = toSeq(entries.Skip(next).Take(batchSizes[i % batchSizes.Length])).Strict();
@@ -37,7 +37,7 @@ public class SessionTableModelTests
         {
             var entries = CreateEntries(draws);
             var builder = ReplicatedState.CreateInitial(TextStateMachine.Instance).ToBuilder();
-            var states = new List<ReplicatedState<string, string?>>();
+            var states = new List<ReplicatedState<string>>();
             for (var (next, i) = (0, 0); next < entries.Length; next++)
             {
                 TextStateMachine.Instance.Apply(builder, entries[next]);
@@ -93,7 +93,7 @@ public class SessionTableModelTests
             Assert.Equal(
                 expectedSession.Results.Select(result => (result.Key, result.Value)),
                 session.Results.ToSortedArray().Select(result => (result.Sequence,
-                Assert.IsType<RequestOutcome<string?>.Applied>(result.Outcome).Result)));
+                Assert.IsType<RequestOutcome<RaftResult>.Applied>(result.Outcome).Result.Unwrap<string?>())));
         }
     }, iter: 300);
 
@@ -145,10 +145,10 @@ public class SessionTableModelTests
         }
     }
 
-    private static (ReplicatedState<string, string?> State, List<Option<RequestOutcome<string?>>> Results) ApplyOneByOne(
+    private static (ReplicatedState<string> State, List<Option<RequestOutcome<RaftResult>>> Results) ApplyOneByOne(
         LogEntry[] entries)
     {
-        var (state, results) = (ReplicatedState.CreateInitial(TextStateMachine.Instance), new List<Option<RequestOutcome<string?>>>());
+        var (state, results) = (ReplicatedState.CreateInitial(TextStateMachine.Instance), new List<Option<RequestOutcome<RaftResult>>>());
         foreach (var entry in entries)
         {
             (state, var outcome) = TextStateMachine.Instance.Apply(state, entry);
@@ -158,7 +158,7 @@ public class SessionTableModelTests
         return (state, results);
     }
 
-    private static byte[] Serialize(ReplicatedState<string, string?> state)
+    private static byte[] Serialize(ReplicatedState<string> state)
     {
         var buffer = new ArrayBufferWriter<byte>();
         ReplicatedStateFormat.Write(TextStateMachine.Instance, state, buffer);

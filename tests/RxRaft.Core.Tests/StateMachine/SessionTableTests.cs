@@ -5,7 +5,7 @@ namespace RxRaft.Tests;
 /// <summary>§6.3: a command of a session is applied once, even if it is in the log several times.</summary>
 public class SessionTableTests
 {
-    private static readonly ReplicatedState<string, string?> Empty = ReplicatedState.CreateInitial(TextStateMachine.Instance);
+    private static readonly ReplicatedState<string> Empty = ReplicatedState.CreateInitial(TextStateMachine.Instance);
     private static readonly SessionId First = new(1);
     private static readonly SessionId Second = new(2);
 
@@ -25,7 +25,7 @@ public class SessionTableTests
         var (after, outcome) = state.Apply(TextStateMachine.CreateCommand(First, 2, "b"));
 
         Assert.Equal("ab", after.State);
-        Assert.Equal(new RequestOutcome<string?>.Applied("a"), outcome);
+        Assert.Equal(TextResults.Applied("a"), outcome);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public class SessionTableTests
         var (after, outcome) = state.Apply(TextStateMachine.CreateCommand(First, 1, "a"));
 
         Assert.Equal("a", after.State);
-        Assert.Equal(new RequestOutcome<string?>.Applied(null), outcome);
+        Assert.Equal(TextResults.Applied(null), outcome);
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public class SessionTableTests
             .Write(First, 3, "c").Write(First, 1, "a");
 
         Assert.Equal("cab", state.State);
-        Assert.Equal(new RequestOutcome<string?>.Applied("c"), state.Apply(TextStateMachine.CreateCommand(First, 1, "a")).Outcome);
+        Assert.Equal(TextResults.Applied("c"), state.Apply(TextStateMachine.CreateCommand(First, 1, "a")).Outcome);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public class SessionTableTests
         var (after, outcome) = state.Apply(TextStateMachine.CreateCommand(First, 2, "b"));
 
         Assert.Equal("ecbf", after.State);
-        Assert.Equal(new RequestOutcome<string?>.Applied("ec"), outcome);
+        Assert.Equal(TextResults.Applied("ec"), outcome);
     }
 
     [Fact]
@@ -100,14 +100,14 @@ public class SessionTableTests
         var (after, outcome) = state.Apply(TextStateMachine.CreateCommand(First, 3, "c"));
 
         Assert.Equal("ecf", after.State);
-        Assert.Equal(new RequestOutcome<string?>.Applied("e"), outcome);
+        Assert.Equal(TextResults.Applied("e"), outcome);
         Assert.True(state.Write(First, 7, "g", firstUnanswered: 4).Apply(TextStateMachine.CreateCommand(First, 3, "c")).Outcome.IsNone);
     }
 
     [Fact]
     public void Session_results_are_equal_only_with_equal_results_and_first_unanswered()
     {
-        static SessionResults<string?> Results(ReplicatedState<string, string?> state) => state.Sessions.ById[First].Results;
+        static SessionResults Results(ReplicatedState<string> state) => state.Sessions.ById[First].Results;
         var first = Empty.OpenSession().Write(First, 1, "a");
         var both = first.Write(First, 2, "b");
         var received = first.Write(First, 2, "b", firstUnanswered: 2);
@@ -127,7 +127,7 @@ public class SessionTableTests
         var state = Empty.OpenSession().OpenSession().Write(First, 1, "a").Write(Second, 1, "b");
 
         Assert.Equal("ab", state.State);
-        Assert.Equal(new RequestOutcome<string?>.Applied("a"), state.Apply(TextStateMachine.CreateCommand(Second, 1, "b")).Outcome);
+        Assert.Equal(TextResults.Applied("a"), state.Apply(TextStateMachine.CreateCommand(Second, 1, "b")).Outcome);
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public class SessionTableTests
         var (after, outcome) = state.Apply(TextStateMachine.CreateCommand(First, 2, "b"));
 
         Assert.Equal("a", after.State);
-        Assert.Equal(new RequestOutcome<string?>.SessionExpired(First), outcome);
+        Assert.Equal(new RequestOutcome<RaftResult>.SessionExpired(First), outcome);
     }
 
     [Fact]

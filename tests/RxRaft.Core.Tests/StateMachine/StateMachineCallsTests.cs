@@ -89,7 +89,7 @@ public class StateMachineCallsTests
 
         var (_, outcome) = recorder.Apply(Apply(recorder), new LogEntry(At(1, 1), Command("a")));
 
-        var (type, kept) = Assert.IsType<RequestOutcome<string>.Failed>(outcome.Case);
+        var (type, kept) = Assert.IsType<RequestOutcome<RaftResult>.Failed>(outcome.Case);
         Assert.Equal(("System.FormatException", message[..keptLength]), (type, kept));
     }
 
@@ -107,12 +107,12 @@ public class StateMachineCallsTests
     private static EntryRun CreateRun(ulong index, Payload.Command first) =>
         new(new(At(1, index), first), new([.. "bc"u8], new([0, 1, 2]), keys: default));
 
-    private static ReplicatedState<string, string> Apply(Recorder recorder, params Payload[] payloads) => payloads.Fold(
+    private static ReplicatedState<string> Apply(Recorder recorder, params Payload[] payloads) => payloads.Fold(
         ReplicatedState.CreateInitial(recorder),
         (state, payload) => recorder.Apply(state, new LogEntry(new(T(1), state.LastApplied.Next), payload)).Replica);
 
     /// <summary>Its state lists its calls. A command is followed by its feature level.</summary>
-    private sealed record Recorder(int MinFeatureLevel = 1, Exception? Failure = null) : IStateMachine<string, string, string>
+    private sealed record Recorder(int MinFeatureLevel = 1, Exception? Failure = null) : IReplicatedMachine<string>
     {
         public int MaxFeatureLevel => 3;
 
@@ -120,12 +120,12 @@ public class StateMachineCallsTests
 
         public ISerializer<string> StateSerializer => TextStateMachine.Instance;
 
-        public ISerializer<string> CommandSerializer => TextStateMachine.Instance;
+        public ISerializer<RaftResult> ResultSerializer => TextResults.CreateSerializer(TextStateMachine.Instance.ResultFormat);
 
-        public ISerializer<string> ResultSerializer => TextStateMachine.Instance;
+        public object ReadCommand(ReadOnlyMemory<byte> bytes) => TextStateMachine.Instance.ReadCommand(bytes);
 
-        public (string State, string Result) Apply(string state, string command, ApplyContext context) =>
-            Failure is null ? ($"{state}{command}@{context.FeatureLevel} ", command) : throw Failure;
+        public (string State, RaftResult Result) ApplyCommand(string state, object command, ApplyContext context) =>
+            Failure is null ? ($"{state}{command}@{context.FeatureLevel} ", TextResults.Create((string)command)) : throw Failure;
 
         public string UpgradeState(string state, int featureLevel) => $"{state}upgrade{featureLevel} ";
 

@@ -7,7 +7,7 @@ public class StoredOutcomeFormatTests
 {
     private static readonly SessionId Session = new(1);
     private static readonly IdempotencyKey Key = new(Hash: 7, TimeSpan.FromMinutes(1), MaxKeys: 10);
-    private static readonly ReplicatedState<string, string?> Empty = ReplicatedState.CreateInitial(TextStateMachine.Instance);
+    private static readonly ReplicatedState<string> Empty = ReplicatedState.CreateInitial(TextStateMachine.Instance);
 
     [Fact]
     public void Command_whose_result_was_dropped_is_not_applied_again()
@@ -15,7 +15,7 @@ public class StoredOutcomeFormatTests
         var (after, outcome) = DropResults(Empty.OpenSession().Write(Session, 1, "a")).Apply(Command(1, "a"));
 
         Assert.Equal("a", after.State);
-        Assert.IsType<RequestOutcome<string?>.ResultLost>(outcome.Case);
+        Assert.IsType<RequestOutcome<RaftResult>.ResultLost>(outcome.Case);
     }
 
     [Fact]
@@ -33,31 +33,31 @@ public class StoredOutcomeFormatTests
     public void Result_of_a_level_that_the_program_has_dropped_is_kept_only_if_it_is_read_unchanged(int level, string text, bool isKept)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        CreateFormat(minLevel: 1).Write(buffer, Applied(text) with { FeatureLevel = level });
+        CreateFormat(minLevel: 1).Write(buffer, TextResults.Applied(text) with { FeatureLevel = level });
         var bytes = new SequenceReader<byte>(new(buffer.WrittenMemory));
 
-        var read = new StoredOutcomeFormat<string>(new UpperCaseReader(), minFeatureLevel: 2).Read(ref bytes);
+        var read = CreateFormat(minLevel: 2).Read(ref bytes);
 
-        Assert.Equal(isKept, read is RequestOutcome<string>.Applied);
+        Assert.Equal(isKept, read is RequestOutcome<RaftResult>.Applied);
     }
-
-    private static RequestOutcome<string>.Applied Applied(string result) => new(result);
 
     private static Payload.Command Command(ulong sequence, string text) => TextStateMachine.CreateCommand(Session, sequence, text);
 
-    private static StoredOutcomeFormat<string> CreateFormat(int minLevel) => new(TextStateMachine.Instance, minLevel);
+    private static StoredOutcomeFormat CreateFormat(int minLevel) => new(new UpperCaseReader(), minLevel);
 
-    private static ReplicatedState<string, string?> DropResults(ReplicatedState<string, string?> state)
+    private static ReplicatedState<string> DropResults(ReplicatedState<string> state)
     {
         var buffer = new ArrayBufferWriter<byte>();
         ReplicatedStateFormat.Write(TextStateMachine.Instance, state, buffer, verifyResult: (_, _) => throw new FormatException());
         return ReplicatedStateFormat.Read(TextStateMachine.Instance, buffer.WrittenMemory);
     }
 
-    private sealed class UpperCaseReader : ISerializer<string>
+    private sealed class UpperCaseReader : ISerializer<RaftResult>
     {
-        public void Serialize(string value, IBufferWriter<byte> writer) => TextStateMachine.Instance.Serialize(value, writer);
+        public void Serialize(RaftResult value, IBufferWriter<byte> writer) =>
+            TextStateMachine.Instance.Serialize(value.Unwrap<string>(), writer);
 
-        public string Deserialize(ReadOnlyMemory<byte> bytes) => TextStateMachine.Instance.Deserialize(bytes).ToUpperInvariant();
+        public RaftResult Deserialize(ReadOnlyMemory<byte> bytes) =>
+            TextResults.Create(TextStateMachine.Instance.Deserialize(bytes).ToUpperInvariant());
     }
 }

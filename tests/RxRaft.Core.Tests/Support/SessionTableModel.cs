@@ -17,7 +17,7 @@ internal sealed class SessionTableModel(int maxSessions)
 
     public SortedDictionary<ulong, Session> Sessions { get; } = [];
 
-    public Option<RequestOutcome<string?>> Apply(LogEntry entry)
+    public Option<RequestOutcome<RaftResult>> Apply(LogEntry entry)
     {
         if (entry.Payload is Payload.OpenSession)
         {
@@ -28,20 +28,20 @@ internal sealed class SessionTableModel(int maxSessions)
         return entry.Payload is Payload.Command command ? ApplyOnce(entry.Index, command) : None;
     }
 
-    private Option<RequestOutcome<string?>> ApplyOnce(LogIndex index, Payload.Command command)
+    private Option<RequestOutcome<RaftResult>> ApplyOnce(LogIndex index, Payload.Command command)
     {
         var (id, sequence) = command.Request;
-        if (id == SessionId.None) return new RequestOutcome<string?>.Applied(AppendText(command));
-        if (!Sessions.TryGetValue(id.Value, out var session)) return new RequestOutcome<string?>.SessionExpired(id);
+        if (id == SessionId.None) return TextResults.Applied(AppendText(command));
+        if (!Sessions.TryGetValue(id.Value, out var session)) return new RequestOutcome<RaftResult>.SessionExpired(id);
         if (sequence < session.FirstUnanswered) return None;
-        if (session.Results.TryGetValue(sequence, out var previous)) return new RequestOutcome<string?>.Applied(previous);
+        if (session.Results.TryGetValue(sequence, out var previous)) return TextResults.Applied(previous);
 
         (session.LastUsed, session.FirstUnanswered) = (index, Math.Max(session.FirstUnanswered, command.FirstUnanswered));
         var result = AppendText(command);
         session.Results.Add(sequence, result);
         foreach (var received in session.Results.Keys.Where(number => number < session.FirstUnanswered).ToList())
             session.Results.Remove(received);
-        return new RequestOutcome<string?>.Applied(result);
+        return TextResults.Applied(result);
     }
 
     /// <summary>Returns the text before, or null if it was empty.</summary>

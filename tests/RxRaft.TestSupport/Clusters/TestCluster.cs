@@ -75,7 +75,7 @@ public class TestCluster
 
     protected TimeSpan Now { get; set; }
 
-    internal ReplicatedState<string, string?> GetReplicatedState(NodeId node) => ((TextReplica)members[node].Replica).State;
+    internal ReplicatedState<string> GetReplicatedState(NodeId node) => ((TextReplica)members[node].Replica).State;
 
     /// <summary>Starts a node on a blank disk. It waits until it is added.</summary>
     public void StartBlank(NodeId node)

@@ -29,7 +29,7 @@ public sealed class TextReplica : ITestReplica
 {
     private readonly Dictionary<LogPosition, byte[]> snapshots = [];
 
-    internal ReplicatedState<string, string?> State { get; private set; } = ReplicatedState.CreateInitial(TextStateMachine.Instance);
+    internal ReplicatedState<string> State { get; private set; } = ReplicatedState.CreateInitial(TextStateMachine.Instance);
 
     public void Reset() => State = ReplicatedState.CreateInitial(TextStateMachine.Instance);
 

@@ -11,8 +11,8 @@ internal sealed class Texts : PlainStateMachine<string, string, string?>
 
     public override ISerializer<string> CommandFormat => TextStateMachine.Instance;
 
-    public override ISerializer<string?> ResultFormat => TextStateMachine.Instance.ResultSerializer;
+    public override ISerializer<string?> ResultFormat => TextStateMachine.Instance.ResultFormat;
 
     public override (string State, string? Result) Apply(string state, string command, ApplyContext context) =>
-        TextStateMachine.Instance.Apply(state, command, context);
+        TextStateMachine.Append(state, command);
 }

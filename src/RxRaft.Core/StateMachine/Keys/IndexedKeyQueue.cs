@@ -2,16 +2,16 @@ using System.Collections.Generic;
 
 namespace RxRaft.Protocol;
 
-/// <summary>The mutable form of a <see cref="KeyQueue{TResult}"/>, with a hash index.</summary>
+/// <summary>The mutable form of a <see cref="KeyQueue"/>, with a hash index.</summary>
 /// <remarks>
 /// Keys are numbered as they arrive. The index uses linear probing, and has a tag of each key beside its number. So the search for a new
 /// key, which is the usual one, reads a single place in memory, and no key. A removed key stays in the index until the next rebuild.
 /// </remarks>
-internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLevel, bool hasFingerprints = false)
+internal sealed class IndexedKeyQueue(TimeSpan lifetime, int featureLevel, bool hasFingerprints = false)
 {
-    private const int ChunkLength = KeyQueue<TResult>.ChunkLength;
+    private const int ChunkLength = KeyQueue.ChunkLength;
 
-    private readonly List<KeyedResult<TResult>[]> chunks = [];      // the first one has the first key
+    private readonly List<KeyedResult[]> chunks = [];      // the first one has the first key
     private readonly ulong hashMask = hasFingerprints ? ~(ulong)uint.MaxValue : ulong.MaxValue;
     private long first;
     private long firstYoung;
@@ -19,7 +19,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
     private int usedSlots;
 
     /// <summary>Continues an immutable queue. It shares all chunks but the last one, which another builder may be filling.</summary>
-    public IndexedKeyQueue(KeyQueue<TResult> queue) : this(queue.Lifetime, queue.FeatureLevel, queue.HasFingerprints)
+    public IndexedKeyQueue(KeyQueue queue) : this(queue.Lifetime, queue.FeatureLevel, queue.HasFingerprints)
     {
         chunks.AddRange(queue.Chunks);
         chunks[^1] = chunks[^1].AsSpan().ToArray();
@@ -31,7 +31,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
 
     public int FeatureLevel => featureLevel;
 
-    /// <inheritdoc cref="KeyQueue{TResult}.HasFingerprints"/>
+    /// <inheritdoc cref="KeyQueue.HasFingerprints"/>
     public bool HasFingerprints => hasFingerprints;
 
     public int Count { get; private set; }
@@ -48,7 +48,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
     /// <summary>Leaves room for twice the current number of keys.</summary>
     private int NewIndexLength => (int)(Count * 8L / 3) + 8;
 
-    public KeyQueue<TResult> ToImmutable() =>
+    public KeyQueue ToImmutable() =>
         new(lifetime, featureLevel, chunks.ToArray(), (int)(first % ChunkLength), Count) { HasFingerprints = hasFingerprints };
 
     public bool HasExpiredKey(TimeSpan now) => Count > 0 && GetKey(first).AppliedAt + lifetime < now;
@@ -62,7 +62,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
         return (int)(end - firstYoung);
     }
 
-    public KeyedResult<TResult>? Find(ulong upper, ulong lower)
+    public KeyedResult? Find(ulong upper, ulong lower)
     {
         if (IsIndexFull || NewIndexLength < index.Length / 8) RebuildIndex();
 
@@ -79,16 +79,16 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
         return null;
     }
 
-    public void Add(KeyedResult<TResult> key)
+    public void Add(KeyedResult key)
     {
         var number = first + Count;
-        if (number % ChunkLength == 0) chunks.Add(new KeyedResult<TResult>[ChunkLength]);
+        if (number % ChunkLength == 0) chunks.Add(new KeyedResult[ChunkLength]);
         GetKey(number) = key;
         Count++;
         if (!IsIndexFull) AddToIndex(GetSlot(number));
     }
 
-    public KeyedResult<TResult> RemoveFirst()
+    public KeyedResult RemoveFirst()
     {
         var key = GetKey(first);
         first++;
@@ -97,7 +97,7 @@ internal sealed class IndexedKeyQueue<TResult>(TimeSpan lifetime, int featureLev
         return key;
     }
 
-    private ref KeyedResult<TResult> GetKey(long number) =>
+    private ref KeyedResult GetKey(long number) =>
         ref chunks[(int)(number / ChunkLength - first / ChunkLength)][number % ChunkLength];
 
     /// <summary>

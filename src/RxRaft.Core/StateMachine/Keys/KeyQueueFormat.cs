@@ -16,27 +16,26 @@ namespace RxRaft.Protocol;
 /// The headers are nearly all the same, so they compress best if no results lie between them.
 /// </remarks>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("ApiDesign", "RS0030", Justification = "Brotli's span-based methods are pure.")]
-internal static class KeyQueueFormat<TResult>
+internal static class KeyQueueFormat
 {
-    private const int ChunkLength = KeyQueue<TResult>.ChunkLength;
+    private const int ChunkLength = KeyQueue.ChunkLength;
 
     /// <summary>A group ends with its chunk, or when its outcomes have this size.</summary>
     private const int GroupBytes = 256 << 10;
 
     private const int FastQuality = 2, WindowBits = 16;
 
-    public static KeyQueue<TResult> Read(
-        StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes, bool hasFingerprints = false)
+    public static KeyQueue Read(StoredOutcomeFormat outcomes, ref SequenceReader<byte> bytes, bool hasFingerprints = false)
     {
         var lifetime = new TimeSpan((long)ReadNumber(ref bytes));
-        var queue = new IndexedKeyQueue<TResult>(lifetime, featureLevel: (int)ReadNumber(ref bytes), hasFingerprints);
+        var queue = new IndexedKeyQueue(lifetime, featureLevel: (int)ReadNumber(ref bytes), hasFingerprints);
         var count = ReadNumber(ref bytes);
         while ((ulong)queue.Count < count) ReadGroup(outcomes, queue, ref bytes);
         Require((ulong)queue.Count == count, "a queue has as many keys as its groups");
         return queue.ToImmutable();
     }
 
-    public static void Write(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, KeyQueue<TResult> queue)
+    public static void Write(IBufferWriter<byte> writer, StoredOutcomeFormat outcomes, KeyQueue queue)
     {
         WriteNumber(writer, (ulong)queue.Lifetime.Ticks);
         WriteNumber(writer, (ulong)queue.FeatureLevel);
@@ -55,7 +54,7 @@ internal static class KeyQueueFormat<TResult>
 
     /// <summary>Creates a group from the first keys. It has at least one key.</summary>
     private static Group CreateGroup(
-        ReadOnlySpan<KeyedResult<TResult>> keys, int featureLevel, StoredOutcomeFormat<TResult> outcomes,
+        ReadOnlySpan<KeyedResult> keys, int featureLevel, StoredOutcomeFormat outcomes,
         ArrayBufferWriter<byte> headers, ArrayBufferWriter<byte> results)
     {
         var (count, previous) = (0, TimeSpan.Zero);
@@ -89,14 +88,14 @@ internal static class KeyQueueFormat<TResult>
         if ((ulong)block.Length == length) return block;
         if (OperatingSystem.IsBrowser()) throw new NotSupportedException("its keys are compressed, and a browser cannot read them");
 
-        Require(length <= 2 * StoredOutcomeFormat<TResult>.MaxResultBytes, "a group of keys has a limited size");
+        Require(length <= 2 * StoredOutcomeFormat.MaxResultBytes, "a group of keys has a limited size");
         var plain = new byte[length];
         var isValid = BrotliDecoder.TryDecompress(block, plain, out var plainLength);
         Require(isValid && plainLength == plain.Length, "a snapshot is complete");
         return plain;
     }
 
-    private static void WriteGroup(IBufferWriter<byte> writer, Group group, ReadOnlySpan<KeyedResult<TResult>> keys)
+    private static void WriteGroup(IBufferWriter<byte> writer, Group group, ReadOnlySpan<KeyedResult> keys)
     {
         WriteNumber(writer, (ulong)group.Count);
         WriteNumber(writer, (ulong)group.Length);
@@ -106,7 +105,7 @@ internal static class KeyQueueFormat<TResult>
         WriteFixed(writer, hashes);
     }
 
-    private static void ReadGroup(StoredOutcomeFormat<TResult> outcomes, IndexedKeyQueue<TResult> queue, ref SequenceReader<byte> bytes)
+    private static void ReadGroup(StoredOutcomeFormat outcomes, IndexedKeyQueue queue, ref SequenceReader<byte> bytes)
     {
         var (count, length) = (ReadNumber(ref bytes), ReadNumber(ref bytes));
         var group = new SequenceReader<byte>(new(Decompress(ReadBlock(ref bytes), length)));

@@ -10,7 +10,7 @@ internal static class KeyRules
     public static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
     /// <summary>Returns why the command must not be applied; null if it may.</summary>
-    public static RequestOutcome<TResult>.Rejected? FindRejection<TResult>(KeyTable<TResult> keys, IdempotencyKey key, ApplyContext context)
+    public static RequestOutcome<RaftResult>.Rejected? FindRejection(KeyTable keys, IdempotencyKey key, ApplyContext context)
     {
         if (keys.MayHaveForgotten(key.Hash, callStart: key.KnownTime - key.CallAge))
             return new(RejectionCause.IdempotencyKeyExpired,
@@ -29,7 +29,7 @@ internal static class KeyRules
     }
 
     /// <summary>Stores the key of a command that was just applied.</summary>
-    public static void Remember<TResult>(KeyTable<TResult> keys, IdempotencyKey key, ApplyContext context, RequestOutcome<TResult> outcome)
+    public static void Remember(KeyTable keys, IdempotencyKey key, ApplyContext context, RequestOutcome<RaftResult> outcome)
     {
         if (context.HasLibraryLevel(LibraryLevel))
         {
@@ -41,16 +41,15 @@ internal static class KeyRules
     }
 
     /// <summary>Creates the answer to another command with a known key. Its caller may be a stranger, so it has no result.</summary>
-    public static RequestOutcome<TResult> RejectReuse<TResult>(RequestOutcome<TResult> first) =>
-        new RequestOutcome<TResult>.Rejected(RejectionCause.IdempotencyKeyReused,
+    public static RequestOutcome<RaftResult> RejectReuse(RequestOutcome<RaftResult> first) =>
+        new RequestOutcome<RaftResult>.Rejected(RejectionCause.IdempotencyKeyReused,
             $"the idempotency key belongs to another command, which {(first.IsApplied ? "was applied" : "has failed")}. This one had no "
             + "effect: give each operation its own key, or pass a RequestKey with a Fingerprint if its command differs between attempts");
 
     /// <summary>Converts a time to the unit of <see cref="IdempotencyKey.StartedAt"/>. The result is above 0.</summary>
     public static long ToMilliseconds(DateTimeOffset time) => Math.Max(1, time.UtcTicks / TimeSpan.TicksPerMillisecond);
 
-    private static RequestOutcome<TResult>.Rejected? FindWrongStart<TResult>(
-        KeyTable<TResult> keys, IdempotencyKey key, ApplyContext context)
+    private static RequestOutcome<RaftResult>.Rejected? FindWrongStart(KeyTable keys, IdempotencyKey key, ApplyContext context)
     {
         var wallClock = ToMilliseconds(context.WallClock);
         if (key.StartedAt <= keys.GetForgottenStart(context.ElapsedTime, wallClock))

@@ -2,12 +2,12 @@ using System.Collections.Generic;
 
 namespace RxRaft.Protocol;
 
-/// <summary>The mutable form of <see cref="KeyedResults{TResult}"/>, for the state to which entries are applied.</summary>
+/// <summary>The mutable form of <see cref="KeyedResults"/>, for the state to which entries are applied.</summary>
 /// <remarks>
 /// A key is young during its lifetime, and is never removed then. At library level 1 it is removed right after that. From level 2 it
 /// stays for <see cref="KeyRules.Retention"/>, unless a new key needs its room.
 /// </remarks>
-internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
+internal sealed class KeyTable(KeyedResults start)
 {
     /// <summary>Limits the work of the first command after a long pause, at library level 1.</summary>
     private const int MaxRemovalsPerCommand = 64;
@@ -15,8 +15,8 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
     /// <summary>With the default lifetime, the bounds of <see cref="KeyStarts"/> are precise to 10 s.</summary>
     private const int StepsPerLifetime = 30;
 
-    private readonly List<IndexedKeyQueue<TResult>> queues =
-        new(System.Array.ConvertAll(start.Queues.ToArray(), queue => new IndexedKeyQueue<TResult>(queue)));
+    private readonly List<IndexedKeyQueue> queues =
+        new(System.Array.ConvertAll(start.Queues.ToArray(), queue => new IndexedKeyQueue(queue)));
     private TimeSpan forgottenUntil = start.ForgottenUntil;
     private KeyStarts? starts = start.Starts;
 
@@ -25,12 +25,12 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
     /// <summary>The number of keys that were added. It is not part of the state.</summary>
     public long AddedCount { get; private set; }
 
-    public KeyedResults<TResult> ToImmutable() =>
+    public KeyedResults ToImmutable() =>
         new(toSeq(queues.ConvertAll(queue => queue.ToImmutable()).ToArray()), forgottenUntil) { Starts = starts };
 
     /// <summary>Returns the answer to a command with a known key; null if the key is unknown.</summary>
     /// <param name="fingerprint">That of the command; 0 if it is unknown.</param>
-    public RequestOutcome<TResult>? Find(UInt128 key, uint fingerprint = 0)
+    public RequestOutcome<RaftResult>? Find(UInt128 key, uint fingerprint = 0)
     {
         foreach (var queue in queues)
         {
@@ -78,7 +78,7 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
         return last;
     }
 
-    public void Add(IdempotencyKey key, TimeSpan now, int featureLevel, RequestOutcome<TResult> outcome)
+    public void Add(IdempotencyKey key, TimeSpan now, int featureLevel, RequestOutcome<RaftResult> outcome)
     {
         var hasFingerprint = key.Fingerprint != 0;
         var lower = unchecked((ulong)key.Hash);
@@ -135,15 +135,15 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
     private long EstimateForgottenStart(TimeSpan now, long wallClock) =>
         forgottenUntil == TimeSpan.Zero ? 0 : Math.Max(1, wallClock - (now - forgottenUntil).Ticks / TimeSpan.TicksPerMillisecond);
 
-    private IndexedKeyQueue<TResult>? FindOldestExpired(TimeSpan now)
+    private IndexedKeyQueue? FindOldestExpired(TimeSpan now)
     {
-        IndexedKeyQueue<TResult>? oldest = null;
+        IndexedKeyQueue? oldest = null;
         foreach (var queue in queues)
             if (queue.HasExpiredKey(now) && (oldest is null || queue.FirstTime < oldest.FirstTime)) oldest = queue;
         return oldest;
     }
 
-    private void RemoveFirst(IndexedKeyQueue<TResult> queue)
+    private void RemoveFirst(IndexedKeyQueue queue)
     {
         var appliedAt = queue.RemoveFirst().AppliedAt;
 
@@ -154,7 +154,7 @@ internal sealed class KeyTable<TResult>(KeyedResults<TResult> start)
         Count--;
     }
 
-    private IndexedKeyQueue<TResult> GetQueue(TimeSpan lifetime, int featureLevel, bool hasFingerprints)
+    private IndexedKeyQueue GetQueue(TimeSpan lifetime, int featureLevel, bool hasFingerprints)
     {
         foreach (var queue in queues)
             if (queue.Lifetime == lifetime && queue.FeatureLevel == featureLevel && queue.HasFingerprints == hasFingerprints) return queue;

@@ -12,11 +12,11 @@ namespace RxRaft.Protocol;
 /// for each queue:   with starts: 1 if it has fingerprints, otherwise 0
 ///                   the queue
 /// </code>
-/// The version of the snapshot says whether it has <see cref="KeyStarts"/>. <see cref="KeyQueueFormat{TResult}"/> describes a queue.
+/// The version of the snapshot says whether it has <see cref="KeyStarts"/>. <see cref="KeyQueueFormat"/> describes a queue.
 /// </remarks>
 internal static class KeyedResultsFormat
 {
-    public static void Write<TResult>(IBufferWriter<byte> writer, StoredOutcomeFormat<TResult> outcomes, KeyedResults<TResult> keys)
+    public static void Write(IBufferWriter<byte> writer, StoredOutcomeFormat outcomes, KeyedResults keys)
     {
         WriteNumber(writer, (ulong)keys.ForgottenUntil.Ticks);
         if (keys.Starts is { } starts) WriteStarts(writer, starts);
@@ -24,18 +24,18 @@ internal static class KeyedResultsFormat
         foreach (var queue in keys.Queues)
         {
             if (keys.Starts is not null) WriteNumber(writer, queue.HasFingerprints ? 1UL : 0);
-            KeyQueueFormat<TResult>.Write(writer, outcomes, queue);
+            KeyQueueFormat.Write(writer, outcomes, queue);
         }
     }
 
-    public static KeyedResults<TResult> Read<TResult>(StoredOutcomeFormat<TResult> outcomes, ref SequenceReader<byte> bytes, bool hasStarts)
+    public static KeyedResults Read(StoredOutcomeFormat outcomes, ref SequenceReader<byte> bytes, bool hasStarts)
     {
-        var keys = KeyedResults<TResult>.Empty with { ForgottenUntil = new((long)ReadNumber(ref bytes)) };
+        var keys = KeyedResults.Empty with { ForgottenUntil = new((long)ReadNumber(ref bytes)) };
         if (hasStarts) keys = keys with { Starts = ReadStarts(ref bytes) };
         for (var count = ReadNumber(ref bytes); count > 0; count--)
         {
             var hasFingerprints = hasStarts && ReadNumber(ref bytes) != 0;
-            keys = keys with { Queues = keys.Queues.Add(KeyQueueFormat<TResult>.Read(outcomes, ref bytes, hasFingerprints)) };
+            keys = keys with { Queues = keys.Queues.Add(KeyQueueFormat.Read(outcomes, ref bytes, hasFingerprints)) };
         }
 
         return keys;

@@ -39,10 +39,10 @@ internal sealed class BackedUpStateMachine
     public bool Concerns(LogEntry entry) => entry.Payload.MachineNumber.IfNone(number) == number;
 
     /// <summary>Returns the state before the first of the <see cref="Entries"/>. Throws if this version cannot read it.</summary>
-    public ReplicatedStateBuilder<TState, RaftResult> Restore<TState>(IStateMachine<TState> version) =>
+    public ReplicatedStateBuilder<TState> Restore<TState>(IStateMachine<TState> version) =>
         ReadSnapshot(version).ToBuilder(log.Snapshot, machineName);
 
-    private ReplicatedState<TState, RaftResult> ReadSnapshot<TState>(IStateMachine<TState> version)
+    private ReplicatedState<TState> ReadSnapshot<TState>(IStateMachine<TState> version)
     {
         if (snapshot.IsEmpty) return ReplicatedState.CreateInactive(version, log.Snapshot, clocks: default);
 

@@ -46,7 +46,7 @@ internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine
             throw Violations.Create(TextFormat.Invariant($"the contract of level {level} has changed: {differences}"));
     }
 
-    private void Apply(ReplicatedStateBuilder<TState, RaftResult> replica, LogEntry entry)
+    private void Apply(ReplicatedStateBuilder<TState> replica, LogEntry entry)
     {
         Option<RequestOutcome<RaftResult>> outcome;
         try
@@ -67,7 +67,7 @@ internal sealed class BackupReplay<TState>(RaftStateMachine<TState> stateMachine
     }
 
     /// <returns>Whether the digest could be compared.</returns>
-    private bool CompareWithDigest(ReplicatedStateBuilder<TState, RaftResult> replica)
+    private bool CompareWithDigest(ReplicatedStateBuilder<TState> replica)
     {
         var copy = new StateCopy<TState>(stateMachine, replica.ReplicatedState, maxVerifiedBytes: null);
         var own = Violations.Require(copy.ComputeDigest, "the digest of the state cannot be computed").Case as StateMachineDigest;

@@ -7,7 +7,7 @@ namespace RxRaft;
 
 /// <summary>Carries the attempts of a remote client's commands to the best node.</summary>
 internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<TState> stateMachine)
-    : ICommandChannel<ICommand<TState>, RaftResult>
+    : ICommandChannel<TState>
 {
     private readonly Func<Reply, RaftResult> decodeResult = reply => stateMachine.ResultSerializer.ReadAnswer(reply.Value.Value_.Memory);
 
@@ -58,7 +58,7 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
         return caller.Task;
     }
 
-    public void Send(ClientCommand<RaftResult> command)
+    public void Send(ClientCommand command)
     {
         var (bytes, plain) = (UnsafeByteOperations.UnsafeWrap(command.Prepared.Bytes), command.Prepared.Level1Bytes);
         var message = new Command

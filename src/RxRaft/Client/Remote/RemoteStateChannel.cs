@@ -34,7 +34,7 @@ internal sealed class RemoteStateChannel<TState> : IStateChannel<TState>
     /// <summary>The change feed for all pages of a web server.</summary>
     public SharedFeed<TState> SharedFeed { get; }
 
-    public ICommandChannel<ICommand<TState>, RaftResult> Commands { get; }
+    public ICommandChannel<TState> Commands { get; }
 
     public AbandonedCommands Abandoned { get; }
 

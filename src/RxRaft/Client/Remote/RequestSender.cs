@@ -230,7 +230,7 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
         }
 
         private RequestOutcome<T> AddRemedy(RequestOutcome<T> outcome) =>
-            outcome is RequestOutcome<T>.Rejected(RejectionCause.UnsupportedFeatureLevel, var reason) && caller is ClientCommand<T> command
+            outcome is RequestOutcome<T>.Rejected(RejectionCause.UnsupportedFeatureLevel, var reason) && caller is ClientCommand command
                 ? new RequestOutcome<T>.Rejected(
                     RejectionCause.UnsupportedFeatureLevel, command.Prepared.AddRemedy(reason, sender.FeatureLevel))
                 : outcome;

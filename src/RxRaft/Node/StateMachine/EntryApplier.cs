@@ -15,14 +15,14 @@ namespace RxRaft;
 internal sealed class EntryApplier<TState>(
     IStateMachine<TState> stateMachine, PendingRequests requests,
     IObserver<(LogIndex Index, TState State)> states, StateMachineProgress progress, IScheduler clock,
-    NodeFeed<TState>? feed, KeyMemory<RaftResult> keyMemory, ReplicaChecks checks,
+    NodeFeed<TState>? feed, KeyMemory keyMemory, ReplicaChecks checks,
     string machineName = StateMachineLevel.Main) : IEntryApplier
 {
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
     private readonly EarlyUseCheck<TState> earlyUse = new(stateMachine);
     private readonly ResultDigests<TState> digests = new(stateMachine);
     private readonly Random random = new(Seed: 1);
-    private ReplicatedStateBuilder<TState, RaftResult> replicatedState =
+    private ReplicatedStateBuilder<TState> replicatedState =
         new(ReplicatedState.CreateInitial(stateMachine)) { MachineName = machineName };
 
     /// <summary>The commands of the current work item for which the state machine has thrown.</summary>
@@ -162,11 +162,11 @@ internal sealed class EntryApplier<TState>(
         states.OnEnded(reason);
     }
 
-    private StateCopy<TState> CreateCopy(ReplicatedState<TState, RaftResult> state) =>
+    private StateCopy<TState> CreateCopy(ReplicatedState<TState> state) =>
         new(stateMachine, state, MaxVerifiedBytes) { MachineName = machineName, Build = checks.Build };
 
     /// <remarks>The build that has written a snapshot has also read it back, so its own restarts need no second walk.</remarks>
-    private void RequireWrittenData(ReplicatedState<TState, RaftResult> state)
+    private void RequireWrittenData(ReplicatedState<TState> state)
     {
         if (!checks.ChecksReplay || state.Digest is not var (build, written) || build == checks.Build) return;
         if (!CreateCopy(state).DiffersFrom(written)) return;
@@ -181,7 +181,7 @@ internal sealed class EntryApplier<TState>(
         return checks.Replay.Compare(lastResult) ?? outcome;
     }
 
-    private void Restore(Snapshot snapshot, ReplicatedState<TState, RaftResult> state)
+    private void Restore(Snapshot snapshot, ReplicatedState<TState> state)
     {
         if (state.LastApplied != snapshot.LastIncluded.Index)
             throw new InvariantViolationException($"the snapshot at {snapshot.LastIncluded} has the state at {state.LastApplied}");
@@ -205,7 +205,7 @@ internal sealed class EntryApplier<TState>(
         if (hasKey && outcome.Case is RequestOutcome<RaftResult> keyed)
             keyMemory.OnApplied(replicatedState.Keys, keyed, replicatedState.ElapsedTime);
         progress.ElapsedTime = replicatedState.ElapsedTime;
-        AppliedCommand<RaftResult>? command = null;
+        AppliedCommand? command = null;
         if (replicatedState.LastCommand == replicatedState.LastApplied && outcome.Case is RequestOutcome<RaftResult>.Applied(var result))
             command = new(index, GetAppliedBytes(run, offset), result, replicatedState.Context.WallClock.UtcTicks);
         feed?.OnApplied(command, new(run.First.Term, index), State, isConfiguration: run.First.Payload is Payload.Configure);

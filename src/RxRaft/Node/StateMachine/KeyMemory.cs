@@ -13,10 +13,10 @@ namespace RxRaft;
 /// <param name="maxBytes">The limit for young keys.</param>
 /// <param name="room">The limit for keeping older ones.</param>
 /// <param name="limit">Gets the number of keys that fit.</param>
-internal sealed class KeyMemory<TResult>(long maxBytes, KeyRoom room, KeyLimit limit)
+internal sealed class KeyMemory(long maxBytes, KeyRoom room, KeyLimit limit)
 {
     /// <summary>A key in its queue and its index, with the slot for its result.</summary>
-    private static readonly int KeyBytes = 52 + Math.Max(sizeof(long), Unsafe.SizeOf<TResult>());
+    private static readonly int KeyBytes = 52 + Unsafe.SizeOf<RaftResult>();
 
     private readonly ObjectSizes objects = new();
     private readonly LatestKeys young = new(), fitting = new();
@@ -24,7 +24,7 @@ internal sealed class KeyMemory<TResult>(long maxBytes, KeyRoom room, KeyLimit l
     private bool usesRoom;
 
     /// <summary>Counts the key of the command that was just applied, if it is new.</summary>
-    public void OnApplied(KeyTable<TResult> keys, RequestOutcome<TResult> outcome, TimeSpan elapsedTime)
+    public void OnApplied(KeyTable keys, RequestOutcome<RaftResult> outcome, TimeSpan elapsedTime)
     {
         if (keys.AddedCount != addedCount) Add(Measure(outcome));
         addedCount = keys.AddedCount;
@@ -32,7 +32,7 @@ internal sealed class KeyMemory<TResult>(long maxBytes, KeyRoom room, KeyLimit l
     }
 
     /// <summary>Notices the keys that have aged during entries without a key.</summary>
-    public void OnBatchApplied(KeyTable<TResult> keys, TimeSpan elapsedTime)
+    public void OnBatchApplied(KeyTable keys, TimeSpan elapsedTime)
     {
         if (!usesRoom) return;
 
@@ -41,7 +41,7 @@ internal sealed class KeyMemory<TResult>(long maxBytes, KeyRoom room, KeyLimit l
     }
 
     /// <summary>Starts again with the keys of a snapshot.</summary>
-    public void OnRestored(KeyTable<TResult> keys, TimeSpan elapsedTime)
+    public void OnRestored(KeyTable keys, TimeSpan elapsedTime)
     {
         young.KeepLatest(0);
         fitting.KeepLatest(0);
@@ -52,7 +52,7 @@ internal sealed class KeyMemory<TResult>(long maxBytes, KeyRoom room, KeyLimit l
     }
 
     /// <remarks>Keys age in their order, except for a while after a change of their lifetime.</remarks>
-    private void ReportLimits(KeyTable<TResult> keys, TimeSpan elapsedTime)
+    private void ReportLimits(KeyTable keys, TimeSpan elapsedTime)
     {
         fitting.KeepLatest(keys.Count);
         while (fitting.Bytes > room.Share) fitting.KeepLatest(fitting.Count - 1);
@@ -68,12 +68,12 @@ internal sealed class KeyMemory<TResult>(long maxBytes, KeyRoom room, KeyLimit l
 
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(RequestOutcome<>.Failed))]
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(RequestOutcome<>.ResultLost))]
-    private int Measure(RequestOutcome<TResult> outcome)
+    private int Measure(RequestOutcome<RaftResult> outcome)
     {
-        if (outcome is not RequestOutcome<TResult>.Applied(var result))
+        if (outcome is not RequestOutcome<RaftResult>.Applied(var result))
             return (int)objects.Measure(outcome.WithoutException(), isInline: false, int.MaxValue);
 
-        return RaftResult.MayHoldObjects(result) ? (int)objects.Measure(result, typeof(TResult).IsValueType, int.MaxValue) : 0;
+        return result.MayHoldObjects ? (int)objects.Measure(result, isInline: true, int.MaxValue) : 0;
     }
 
     private void Add(int size)

@@ -45,7 +45,7 @@ internal static class StateCopies
 /// <summary>The replicated state of one state machine at one index, for work in the background.</summary>
 /// <param name="maxVerifiedBytes">See <see cref="SnapshotPolicy.MaxVerifiedBytes"/>.</param>
 internal sealed class StateCopy<TState>(
-    IStateMachine<TState> stateMachine, ReplicatedState<TState, RaftResult> state, long? maxVerifiedBytes) : IStateCopy
+    IStateMachine<TState> stateMachine, ReplicatedState<TState> state, long? maxVerifiedBytes) : IStateCopy
 {
     private readonly SnapshotVerifier<TState> verifier = new(stateMachine, maxVerifiedBytes);
     private ulong? sample;

@@ -19,7 +19,7 @@ internal sealed class Checkpoints<TState>(int capacity)
 
     public int UserCount => userCount;
 
-    public void AddUser(FeedWindow<TState, RaftResult> window)
+    public void AddUser(FeedWindow<TState> window)
     {
         lock (gate)
         {

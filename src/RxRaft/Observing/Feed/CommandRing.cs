@@ -6,11 +6,11 @@ namespace RxRaft;
 
 /// <summary>A command that the state machine has applied, with its result.</summary>
 /// <param name="UtcTicks">Its <see cref="ApplyContext.WallClock"/>.</param>
-internal readonly record struct AppliedCommand<TResult>(LogIndex Index, ReadOnlyMemory<byte> Bytes, TResult Result, long UtcTicks = 0);
+internal readonly record struct AppliedCommand(LogIndex Index, ReadOnlyMemory<byte> Bytes, RaftResult Result, long UtcTicks = 0);
 
 /// <summary>The latest applied commands, up to a number and a size. Not thread-safe.</summary>
 /// <remarks>It copies the bytes, so a command costs no allocation, and keeps no buffer of the log alive.</remarks>
-internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
+internal sealed class CommandRing(int maxCommands, int maxBytes)
 {
     private readonly PagedQueue<Slot> slots = new(pageBits: 8);
     private readonly PagedQueue<byte> bytes = new(pageBits: 14);
@@ -27,7 +27,7 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
     /// <summary>Adds a command, and removes as many of the oldest ones as the limits demand.</summary>
     /// <param name="command">Its index is above all earlier ones.</param>
     /// <param name="resultSize">The bytes that its result counts.</param>
-    public void Add(in AppliedCommand<TResult> command, int resultSize)
+    public void Add(in AppliedCommand command, int resultSize)
     {
         var length = command.Bytes.Length;
         var commandSize = (long)SlotBytes + length + resultSize;
@@ -124,7 +124,7 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
     }
 
     /// <param name="Size">What the command and its result count against the limit.</param>
-    internal readonly record struct Slot(LogIndex Index, long Offset, int Length, int Size, TResult Result, long UtcTicks);
+    internal readonly record struct Slot(LogIndex Index, long Offset, int Length, int Size, RaftResult Result, long UtcTicks);
 
     /// <summary>Commands that are still within the ring. The default value is empty.</summary>
     internal readonly struct Range(List<ArraySegment<Slot>>? slots, List<ArraySegment<byte>> bytes)
@@ -141,7 +141,7 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
         /// <summary>What the commands and their results count against the limit.</summary>
         public int Size => slots?.Sum(slot => slot.Size) ?? 0;
 
-        public AppliedCommand<TResult> this[int number]
+        public AppliedCommand this[int number]
         {
             get
             {

@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <param name="Position">The cursor's position after the page. All commands have its history and its term.</param>
 /// <param name="Item">The reset or the CaughtUp item.</param>
 /// <param name="Commands">The commands.</param>
-internal sealed record FeedPage<TState>(FeedPosition Position, FeedItem<TState>? Item, CommandRing<RaftResult>.Copy Commands = default)
+internal sealed record FeedPage<TState>(FeedPosition Position, FeedItem<TState>? Item, CommandRing.Copy Commands = default)
 {
     /// <summary>Whether it has only commands that the cursor's filter includes.</summary>
     public bool IsFiltered { get; init; }
@@ -168,7 +168,7 @@ internal sealed class FeedCursor<TState> : IDisposable
             : new(new(position.History, page.Last), Item: null, page.Commands) { IsFiltered = true };
     }
 
-    private WindowPage<TState, RaftResult> ReadOtherHistory()
+    private WindowPage<TState> ReadOtherHistory()
     {
         var (entry, state) = feed.Window.Latest;
         return new(entry) { Reset = (state, ResetCause.OtherHistory) };

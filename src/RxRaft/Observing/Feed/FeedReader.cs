@@ -43,7 +43,7 @@ internal sealed class FeedReader<TState> : IDisposable
     }
 
     /// <summary>Returns the next command of the page without taking it; null if the filter leaves it out.</summary>
-    public (FeedPosition Position, AppliedCommand<RaftResult> Command)? PeekCommand()
+    public (FeedPosition Position, AppliedCommand Command)? PeekCommand()
     {
         var command = page!.Commands[nextCommand];
         var position = page.Position with { Index = command.Index };

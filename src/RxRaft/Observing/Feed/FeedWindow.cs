@@ -8,13 +8,13 @@ namespace RxRaft;
 /// Subscribers read history and live commands from here in the same way, so there is no switch between the two. The window does not know
 /// its subscribers, and never waits for one: they hold its lock only to find their place, and copy the commands outside it.
 /// </remarks>
-internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits limits)
+internal sealed class FeedWindow<TState>(TState initialState, Limits limits)
 {
     private const int MaxPageCommands = 1_024;
     private const int MaxPageBytes = 64 << 10;
 
     private readonly Lock gate = new();
-    private readonly CommandRing<TResult> commands = new(limits.MaxFeedCommands, limits.FeedLimit);
+    private readonly CommandRing commands = new(limits.MaxFeedCommands, limits.FeedLimit);
 
     /// <summary>For each term from that of <see cref="Floor"/> on, its first known entry.</summary>
     private readonly List<LogPosition> termStarts = [LogPosition.Zero];
@@ -28,7 +28,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
     private StateStream<(LogIndex Index, TState State)>? states;
 
     /// <summary>Subscribers that keep up read the same page, one after the other.</summary>
-    private (LogPosition After, LogPosition Last, CommandRing<TResult>.Copy Commands) latestCopy;
+    private (LogPosition After, LogPosition Last, CommandRing.Copy Commands) latestCopy;
 
     public (LogPosition Entry, TState State) Latest
     {
@@ -71,7 +71,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
     /// <param name="entry">The position of the entry.</param>
     /// <param name="state">The state after it.</param>
     /// <param name="isConfiguration">Whether it is a configuration. A new feature level or a restore may change the state.</param>
-    public void Append(in AppliedCommand<TResult>? applied, int resultSize, LogPosition entry, TState state, bool isConfiguration)
+    public void Append(in AppliedCommand? applied, int resultSize, LogPosition entry, TState state, bool isConfiguration)
     {
         lock (gate)
         {
@@ -113,9 +113,9 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
 
     /// <summary>Returns what follows an entry.</summary>
     /// <param name="upTo">The last index to read, which must be after that entry. By default there is no limit.</param>
-    public WindowPage<TState, TResult> Read(LogPosition after, LogIndex? upTo = null)
+    public WindowPage<TState> Read(LogPosition after, LogIndex? upTo = null)
     {
-        CommandRing<TResult>.Range range;
+        CommandRing.Range range;
         LogPosition last;
         bool isAtEnd;
         lock (gate)
@@ -142,12 +142,12 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
     }
 
     /// <summary>Returns the commands of one or more runs, as far as they fit into a page, or the reset before the first.</summary>
-    public WindowPage<TState, TResult> Read(CommandRun[] runs)
+    public WindowPage<TState> Read(CommandRun[] runs)
     {
         var page = Read(runs[0].After, runs[0].Last);
         if (page.Reset is not null || runs.Length == 1) return page;
 
-        var (copies, size) = (new List<CommandRing<TResult>.Copy> { page.Commands }, page.Commands.Size);
+        var (copies, size) = (new List<CommandRing.Copy> { page.Commands }, page.Commands.Size);
         for (var i = 1; i < runs.Length && page.Last.Index == runs[i - 1].Last; i++)
         {
             var next = Read(runs[i].After, runs[i].Last);
@@ -158,7 +158,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
             page = next;
         }
 
-        return page with { Commands = CommandRing<TResult>.Copy.Join(copies) };
+        return page with { Commands = CommandRing.Copy.Join(copies) };
     }
 
     /// <summary>Sets and publishes the state. Call it within the lock, so that a new stream misses no state.</summary>
@@ -168,7 +168,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
         states?.Publish((entry.Index, state));
     }
 
-    private WindowPage<TState, TResult>? FindReset(LogPosition after)
+    private WindowPage<TState>? FindReset(LogPosition after)
     {
         if (after.Index < Floor)
             return new(latest.Entry) { Reset = (latest.State, after.Term <= GetTerm(Floor) ? ResetCause.TooOld : ResetCause.OtherHistory) };
@@ -207,11 +207,11 @@ internal readonly record struct AppliedState<TState>(LogPosition Entry, TState S
     public (long Epoch, ulong Index) Version => (Epoch, Entry.Index.Value);
 }
 
-/// <summary>What follows an entry in a <see cref="FeedWindow{TState, TResult}"/>: commands of one term, or a state.</summary>
+/// <summary>What follows an entry in a <see cref="FeedWindow{TState}"/>: commands of one term, or a state.</summary>
 /// <param name="Last">The last entry that the page covers.</param>
-internal readonly record struct WindowPage<TState, TResult>(LogPosition Last)
+internal readonly record struct WindowPage<TState>(LogPosition Last)
 {
-    public CommandRing<TResult>.Copy Commands { get; init; }
+    public CommandRing.Copy Commands { get; init; }
 
     /// <summary>With <see cref="ResetCause.OtherHistory"/>, the window does not know the entry. The node may also just be behind.</summary>
     public (TState State, ResetCause Cause)? Reset { get; init; }

@@ -35,7 +35,7 @@ internal sealed class FilterCheck<TState> : IDisposable
     private bool isDisposed;
 
     /// <param name="after">The subscriber's position, if it has one. What it has got up to there is unknown.</param>
-    public FilterCheck(FilterChecks<TState> shared, FeedWindow<TState, RaftResult> window, BoundFilter<TState> filter, LogIndex? after)
+    public FilterCheck(FilterChecks<TState> shared, FeedWindow<TState> window, BoundFilter<TState> filter, LogIndex? after)
     {
         (this.shared, this.filter) = (shared, filter);
         if (after is { Value: > 0 } start) baseline.Index = start.Previous;

@@ -84,7 +84,7 @@ internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICo
 
     /// <summary>Returns each key of each command, with the entry before that command.</summary>
     /// <returns>Null if code of the application has thrown. Each subscriber then reads the page, and meets the exception itself.</returns>
-    private List<(ChangeKey Key, LogPosition Before)>? TryFindChanges(WindowPage<TState, RaftResult> page)
+    private List<(ChangeKey Key, LogPosition Before)>? TryFindChanges(WindowPage<TState> page)
     {
         var changes = new List<(ChangeKey, LogPosition)>();
         try

@@ -10,7 +10,7 @@ internal sealed class NodeFeed<TState>
 {
     private readonly LocalNodeView node;
     private readonly Func<bool> isUntrusted;
-    private readonly ResultSizes<RaftResult> resultSizes;
+    private readonly ResultSizes resultSizes;
     private readonly ISerializer<ICommand<TState>> serializer;
     private readonly RecentValues<ICommand<TState>> decoded;
     private readonly ConcurrentDictionary<CommandKeys<ICommand<TState>, RaftResult>, FilterIndex<TState>> filterIndexes = [];
@@ -41,7 +41,7 @@ internal sealed class NodeFeed<TState>
 
     public ObserverScheduler Observers { get; }
 
-    public FeedWindow<TState, RaftResult> Window { get; }
+    public FeedWindow<TState> Window { get; }
 
     /// <summary>The latest state and later ones, also while the node replays its log.</summary>
     public StateStream<(LogIndex Index, TState State)> States => Window.GetStates(Observers);
@@ -87,7 +87,7 @@ internal sealed class NodeFeed<TState>
     /// <param name="entry">Its position.</param>
     /// <param name="state">The state after it.</param>
     /// <param name="isConfiguration">Whether it is a configuration. A new feature level or a restore may change the state.</param>
-    public void OnApplied(in AppliedCommand<RaftResult>? command, LogPosition entry, TState state, bool isConfiguration)
+    public void OnApplied(in AppliedCommand? command, LogPosition entry, TState state, bool isConfiguration)
     {
         var resultSize = command is { } applied ? resultSizes.Measure(applied.Result, applied.Bytes.Length, state) : 0;
         Window.Append(command, resultSize, entry, state, isConfiguration);

@@ -15,7 +15,7 @@ namespace RxRaft;
 /// </remarks>
 /// <param name="maxBytes">The size of the window. A larger result is not measured to its end.</param>
 /// <param name="usesAllocations">False in virtual time, where a simulation must repeat exactly, which allocations do not.</param>
-internal sealed class ResultSizes<TResult>(int maxBytes, bool usesAllocations)
+internal sealed class ResultSizes(int maxBytes, bool usesAllocations)
 {
     /// <summary>A result may reach so much more than its command has allocated, before it is compared with the state.</summary>
     private const int SmallBytes = 16 << 10;
@@ -37,38 +37,37 @@ internal sealed class ResultSizes<TResult>(int maxBytes, bool usesAllocations)
     /// <param name="result">The result.</param>
     /// <param name="commandBytes">The size of the command in the log. A serializer may use these bytes without a copy.</param>
     /// <param name="state">The state after the command.</param>
-    public int Measure<TState>(TResult result, int commandBytes, TState state)
+    public int Measure<TState>(RaftResult result, int commandBytes, TState state)
     {
         var allocated = usesAllocations ? GC.GetAllocatedBytesForCurrentThread() - allocatedAtStart + commandBytes : maxBytes;
         uncounted = Math.Clamp(uncounted + allocated, 0, maxBytes);
         var size = untilSharedLeaves > 0 ? MeasureWithAllocations(result)
-            : RaftResult.MayHoldObjects(result) ? MeasureOutside(state, result, allocated)
+            : result.MayHoldObjects ? MeasureOutside(state, result, allocated)
             : 0;
         uncounted -= size;
         return (int)size;
     }
 
-    private long MeasureWithAllocations(TResult result)
+    private long MeasureWithAllocations(RaftResult result)
     {
         var part = maxBytes / WindowParts;
-        var size = uncounted <= part ? uncounted : Math.Max(part, objects.Measure(result, typeof(TResult).IsValueType, uncounted));
+        var size = uncounted <= part ? uncounted : Math.Max(part, objects.Measure(result, isInline: true, uncounted));
         untilSharedLeaves -= size;
         return size;
     }
 
-    private long MeasureOutside<TState>(TState state, TResult result, long allocated)
+    private long MeasureOutside<TState>(TState state, RaftResult result, long allocated)
     {
-        var isInline = typeof(TResult).IsValueType;
         var limit = Math.Clamp(allocated + SmallBytes, 0, uncounted);
-        var size = objects.Measure(result, isInline, limit);
+        var size = objects.Measure(result, isInline: true, limit);
         if (size < limit || size == uncounted) return size;
 
-        var outside = objects.MeasureOutside(state, result, isInline, uncounted);
+        var outside = objects.MeasureOutside(state, result, isInline: true, uncounted);
         if (outside == uncounted) return outside;
 
         // Nearly every collection shares some small object with the state, such as a comparer. Find out whether it is more.
         limit = Math.Min(uncounted, Math.Max(size, outside) + SmallBytes);
-        size = objects.Measure(result, isInline, limit);
+        size = objects.Measure(result, isInline: true, limit);
         if (size < limit || size == uncounted) return size;
 
         untilSharedLeaves = maxBytes;

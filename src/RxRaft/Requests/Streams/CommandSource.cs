@@ -11,11 +11,11 @@ namespace RxRaft;
 /// <param name="getCommands">Returns the user's commands after a number of applied ones.</param>
 /// <param name="changed">Raised when <see cref="TryRead"/> found no command, and should now be called again.</param>
 /// <param name="cancellationToken">Passed on to the commands.</param>
-internal sealed class CommandSource<TCommand>(
-    Func<long, IAsyncEnumerable<TCommand>> getCommands, Signal changed, CancellationToken cancellationToken) : IAsyncDisposable
+internal sealed class CommandSource<TState>(
+    Func<long, IAsyncEnumerable<ICommand<TState>>> getCommands, Signal changed, CancellationToken cancellationToken) : IAsyncDisposable
 {
     private readonly CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-    private IAsyncEnumerator<TCommand>? commands;       // from the first read on
+    private IAsyncEnumerator<ICommand<TState>>? commands;       // from the first read on
     private Task<bool>? pendingRead;
     private ExceptionDispatchInfo? failure;
 
@@ -28,7 +28,7 @@ internal sealed class CommandSource<TCommand>(
     public bool HasEnded { get; private set; }
 
     /// <summary>Takes the next command, if there is one at the moment.</summary>
-    public bool TryRead([MaybeNullWhen(false)] out TCommand command)
+    public bool TryRead([MaybeNullWhen(false)] out ICommand<TState> command)
     {
         command = default;
         if (HasEnded || pendingRead is { IsCompleted: false }) return false;

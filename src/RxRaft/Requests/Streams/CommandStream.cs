@@ -12,16 +12,16 @@ namespace RxRaft;
 /// deadline: a stream that gave up in an outage would leave the outcome of its last commands unknown, and a live source cannot be
 /// started again.
 /// </remarks>
-internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResult>
+internal sealed class CommandStream<TState> : IAsyncEnumerator<RaftResult>
 {
-    private readonly CommandStreams<TCommand, TResult> streams;
+    private readonly CommandStreams<TState> streams;
     private readonly Option<StreamName> name;
     private readonly IRequestChannel requests;
     private readonly CancellationToken cancellationToken;
     private readonly Signal changed = new();
     private readonly AnswerBatch answers;
-    private readonly CommandSource<TCommand> source;
-    private readonly CommandWindow<TCommand, TResult> window;
+    private readonly CommandSource<TState> source;
+    private readonly CommandWindow<TState> window;
     private readonly CancellationTokenRegistration onCancelled, onClosed;
     private ClientSession? session;
     private ClientSession? earlierSession;  // the last one that the stream has left after a claim or some results
@@ -37,7 +37,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     /// <param name="getCommands">Gets the number of the user's commands to skip, and returns the others.</param>
     /// <param name="cancellationToken">Ends the stream.</param>
     public CommandStream(
-        CommandStreams<TCommand, TResult> streams, Option<StreamName> name, Func<long, IAsyncEnumerable<TCommand>> getCommands,
+        CommandStreams<TState> streams, Option<StreamName> name, Func<long, IAsyncEnumerable<ICommand<TState>>> getCommands,
         CancellationToken cancellationToken)
     {
         (this.streams, this.name, this.cancellationToken) = (streams, name, cancellationToken);
@@ -49,7 +49,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         onClosed = requests.Closed.UnsafeRegister(_ => requests.RunContinuation(changed), state: null);
     }
 
-    public TResult Current { get; private set; } = default!;
+    public RaftResult Current { get; private set; }
 
     private bool HasMoreCommands => !source.HasEnded && invalidCommand is null && lostResult is null;
 
@@ -126,7 +126,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         if (session is { } used && !window.IsEmpty) streams.Abandon(used);
     }
 
-    private bool Deliver(TResult result)
+    private bool Deliver(RaftResult result)
     {
         Current = result;
         session!.MarkUsed(streams.Channel.CoarseTime);
@@ -136,7 +136,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     }
 
     /// <summary>After a lost result the stream finishes the commands in flight, so that it can say exactly how many were applied.</summary>
-    private void SkipResult(RequestOutcome<TResult> outcome)
+    private void SkipResult(RequestOutcome<RaftResult> outcome)
     {
         lostResult ??= outcome.ToException();
         window.RemoveOldest();
@@ -153,7 +153,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         return true;
     }
 
-    private void Add(TCommand command)
+    private void Add(ICommand<TState> command)
     {
         if (window.IsEmpty && session?.IsUsable(streams.Channel.CoarseTime) == false) LeaveSession();
         try
@@ -230,7 +230,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
 
     private static Exception CreateExpired(ClientSession session)
     {
-        RequestOutcome<TResult> expired = new RequestOutcome<TResult>.SessionExpired(session.Id);
+        RequestOutcome<RaftResult> expired = new RequestOutcome<RaftResult>.SessionExpired(session.Id);
         return expired.ToException();
     }
 
@@ -252,14 +252,14 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     /// <summary>Waits until the oldest command can be sent again, or throws if its outcome is final.</summary>
     /// <param name="outcome">Its outcome, which does not say that it was applied.</param>
     /// <param name="earlierFailures">The number of its earlier attempts since the last result.</param>
-    private Task PrepareRetry(RequestOutcome<TResult> outcome, int earlierFailures)
+    private Task PrepareRetry(RequestOutcome<RaftResult> outcome, int earlierFailures)
     {
-        if (outcome is RequestOutcome<TResult>.SessionExpired && window.CountUncertain() == 0)
+        if (outcome is RequestOutcome<RaftResult>.SessionExpired && window.CountUncertain() == 0)
         {
             LeaveSession();
             streams.IdleSessions.Clear();       // the others were idle for longer
         }
-        else if (!CommandStreams<TCommand, TResult>.IsTemporary(outcome))
+        else if (!StreamRules.IsTemporary(outcome))
         {
             throw outcome.ToException();
         }

@@ -6,34 +6,34 @@ using System.Threading.Tasks;
 namespace RxRaft;
 
 /// <summary>Creates the streams of commands of one node or remote client. Thread-safe.</summary>
-internal sealed class CommandStreams<TCommand, TResult>(
-    ICommandChannel<TCommand, TResult> channel, AbandonedCommands abandoned, Action<StreamCommand<TResult>>? measure)
+internal sealed class CommandStreams<TState>(
+    ICommandChannel<TState> channel, AbandonedCommands abandoned, Action<StreamCommand>? measure)
 {
     /// <summary>Makes the attempts.</summary>
-    public ICommandChannel<TCommand, TResult> Channel => channel;
+    public ICommandChannel<TState> Channel => channel;
 
     /// <summary>Called before each attempt; null if attempts are not measured here.</summary>
-    public Action<StreamCommand<TResult>>? Measure => measure;
+    public Action<StreamCommand>? Measure => measure;
 
     /// <summary>Ordered sessions without a gap, which earlier streams have left. The one that was used last is on top.</summary>
     public ConcurrentStack<ClientSession> IdleSessions { get; } = [];
 
     /// <summary>Returns the results of commands. Each enumeration is a stream of its own.</summary>
-    public IAsyncEnumerable<TResult> Propose(IAsyncEnumerable<TCommand> commands)
+    public IAsyncEnumerable<RaftResult> Propose(IAsyncEnumerable<ICommand<TState>> commands)
     {
         ArgumentNullException.ThrowIfNull(commands);
         return CreateResults(name: None, _ => commands);
     }
 
     /// <summary>Returns the results of the remaining commands of a named stream. Each enumeration is a new attempt.</summary>
-    public IAsyncEnumerable<TResult> Resume(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining)
+    public IAsyncEnumerable<RaftResult> Resume(string name, Func<long, IAsyncEnumerable<ICommand<TState>>> getRemaining)
     {
         ArgumentNullException.ThrowIfNull(getRemaining);
-        return CreateResults(CheckName(name), count => getRemaining(count) ?? throw CreateNullSource(name));
+        return CreateResults(StreamRules.CheckName(name), count => getRemaining(count) ?? throw StreamRules.CreateNullSource(name));
     }
 
     /// <summary>Removes a named stream with its count, and ends its current attempt.</summary>
-    public Task Forget(string name, CancellationToken cancellationToken) => Forget(CheckName(name), cancellationToken);
+    public Task Forget(string name, CancellationToken cancellationToken) => Forget(StreamRules.CheckName(name), cancellationToken);
 
     /// <summary>Leaves a session whose last commands may still be applied.</summary>
     public void Abandon(ClientSession session)
@@ -49,22 +49,6 @@ internal sealed class CommandStreams<TCommand, TResult>(
     /// <summary>Claims a stream, and returns how far it has come. It waits through an outage.</summary>
     public Task<StreamProgress> ClaimForAttempt(Payload.ClaimStream claim, ClientSession session, CancellationToken cancellationToken) =>
         RepeatWithoutLimit(end => channel.ClaimStream(claim, session.ClusterIdentity, end, cancellationToken), cancellationToken);
-
-    /// <summary>Returns whether a stream waits and tries again. A cluster without space is an outage too, and has an alarm.</summary>
-    public static bool IsTemporary<T>(RequestOutcome<T> outcome) =>
-        outcome.IsRetryable
-        || outcome is RequestOutcome<T>.Rejected(RejectionCause.LowDiskSpace or RejectionCause.LogFull or RejectionCause.StateFull, _);
-
-    public static StreamName CheckName(string name)
-    {
-        ArgumentNullException.ThrowIfNull(name);
-        return StreamName.IsValid(name)
-            ? new(name)
-            : throw new ArgumentException($"The name of the stream is '{name}': {StreamName.Rule}", nameof(name));
-    }
-
-    public static InvalidOperationException CreateNullSource(string name) =>
-        new($"The function of the stream '{name}' has returned null: return an empty sequence if no command remains");
 
     private Task Forget(StreamName name, CancellationToken cancellationToken) =>
         Channel.Requests.ForCaller(ClaimAndForget(name, cancellationToken));
@@ -88,17 +72,17 @@ internal sealed class CommandStreams<TCommand, TResult>(
         {
             requests.ThrowIfClosed(cancellationToken);
             var outcome = await attempt(requests.CreateDeadline()).ContinueInline();
-            if (!IsTemporary(outcome)) return outcome.GetResult();
+            if (!StreamRules.IsTemporary(outcome)) return outcome.GetResult();
 
             await requests.BackOff(requests.CreateDeadline(), failures, cancellationToken).ContinueInline();
         }
     }
 
-    private Results CreateResults(Option<StreamName> name, Func<long, IAsyncEnumerable<TCommand>> getCommands) =>
-        new(token => new CommandStream<TCommand, TResult>(this, name, getCommands, token));
+    private Results CreateResults(Option<StreamName> name, Func<long, IAsyncEnumerable<ICommand<TState>>> getCommands) =>
+        new(token => new CommandStream<TState>(this, name, getCommands, token));
 
-    private sealed class Results(Func<CancellationToken, IAsyncEnumerator<TResult>> start) : IAsyncEnumerable<TResult>
+    private sealed class Results(Func<CancellationToken, IAsyncEnumerator<RaftResult>> start) : IAsyncEnumerable<RaftResult>
     {
-        public IAsyncEnumerator<TResult> GetAsyncEnumerator(CancellationToken cancellationToken = default) => start(cancellationToken);
+        public IAsyncEnumerator<RaftResult> GetAsyncEnumerator(CancellationToken cancellationToken = default) => start(cancellationToken);
     }
 }

@@ -12,14 +12,14 @@ namespace RxRaft;
 /// </remarks>
 /// <param name="channel">Makes the attempts.</param>
 /// <param name="measure">Called before each attempt.</param>
-internal sealed class CommandWindow<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel, Action<StreamCommand<TResult>>? measure)
+internal sealed class CommandWindow<TState>(ICommandChannel<TState> channel, Action<StreamCommand>? measure)
     : IDisposable
 {
     /// <summary>The limit for the size of all commands. The last one may exceed it.</summary>
     private const int MaxBytes = 4 << 20;
 
-    private readonly Queue<StreamCommand<TResult>> sent = [];
-    private Queue<StreamCommand<TResult>> unsent = [];      // they follow the sent ones
+    private readonly Queue<StreamCommand> sent = [];
+    private Queue<StreamCommand> unsent = [];      // they follow the sent ones
     private CancellationTokenSource attempts = new();
     private int limit = channel.WindowSize;
     private long bytes;
@@ -31,7 +31,7 @@ internal sealed class CommandWindow<TCommand, TResult>(ICommandChannel<TCommand,
     /// <summary>Whether <see cref="Send"/> has something to do.</summary>
     public bool CanSend => unsent.Count > 0 && sent.Count < limit;
 
-    public void Add(StreamCommand<TResult> command)
+    public void Add(StreamCommand command)
     {
         unsent.Enqueue(command);
         bytes += command.Prepared.Bytes.Length;
@@ -54,7 +54,7 @@ internal sealed class CommandWindow<TCommand, TResult>(ICommandChannel<TCommand,
 
     /// <summary>Gets the oldest command's outcome, if it has one. Then call <see cref="RemoveOldest"/> or <see cref="GoBack"/>.</summary>
     /// <exception cref="Exception">The exception with which its attempt has ended.</exception>
-    public bool TryGetOutcome([NotNullWhen(true)] out RequestOutcome<TResult>? outcome)
+    public bool TryGetOutcome([NotNullWhen(true)] out RequestOutcome<RaftResult>? outcome)
     {
         var hasEnded = sent.TryPeek(out var oldest) && oldest.HasEnded;
         outcome = hasEnded ? oldest!.GetOutcome() : null;

@@ -4,9 +4,11 @@ namespace RxRaft;
 
 /// <summary>A state machine as a node or client uses it.</summary>
 /// <remarks><see cref="RaftStateMachine{TState}"/> has the rules for the members with the same names.</remarks>
-internal interface IStateMachine<TState> : IStateMachine<TState, ICommand<TState>, RaftResult>, ISerializerSource
+internal interface IStateMachine<TState> : IReplicatedMachine<TState>, ISerializerSource
 {
     CommandTable<TState> Commands { get; }
+
+    ISerializer<ICommand<TState>> CommandSerializer { get; }
 
     /// <summary>The class that the application wrote, even if a check or a simulated fault wraps the state machine.</summary>
     Type ApplicationType { get; }
@@ -16,6 +18,8 @@ internal interface IStateMachine<TState> : IStateMachine<TState, ICommand<TState
     int MinClientFeatureLevel { get; }
 
     StateMachineContract Contract { get; }
+
+    (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context);
 
     /// <summary>Returns the levels at which a command is accepted, according to its type and its value.</summary>
     /// <param name="bytes">The serialized command.</param>

@@ -128,7 +128,7 @@ public sealed class StateMachineWorkerTests
         var (progress, scheduler) = (new StateMachineProgress(), ImmediateScheduler.Instance);
         var node = Raft.Boot(new(1), ClusterConfiguration.Of(1), ProtocolOptions.Default, PersistentState.Empty, startId: 1).State;
         var checks = new ReplicaChecks(() => node, storage, requests, progress, TimeEnvironment.Virtual, report: _ => { });
-        var keys = new KeyMemory<RaftResult>(Limits.Default.IdempotencyLimit, new(bytes: 0), new());
+        var keys = new KeyMemory(Limits.Default.IdempotencyLimit, new(bytes: 0), new());
         var applier = new EntryApplier<Arr<string>>(stateMachine, requests, states, progress, scheduler, feed: null, keys, checks);
         var dryRuns = new UpgradeDryRuns(snapshotScheduler, scheduler, report: _ => { });
         var replica = new Replica(requests, applier);

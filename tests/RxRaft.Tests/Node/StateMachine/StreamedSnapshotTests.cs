@@ -12,7 +12,7 @@ public sealed class StreamedSnapshotTests
     private static readonly ImmutableDictionary<string, string> State =
         Enumerable.Range(0, 500).ToImmutableDictionary(i => $"key {i}", i => new string((char)('a' + i % 26), 10_000 + i));
 
-    private static readonly ReplicatedState<ImmutableDictionary<string, string>, RaftResult> Replica =
+    private static readonly ReplicatedState<ImmutableDictionary<string, string>> Replica =
         ReplicatedState.CreateInitial(new Texts()) with { State = State };
 
     [Fact]

@@ -106,7 +106,7 @@ public sealed class FeedTests : IDisposable
     [Fact]
     public void Window_is_limited_by_bytes_too()
     {
-        Replace(ProtocolOptions.Paper with { Limits = new() { MaxFeedBytes = 9 + 2 * CommandRing<RaftResult>.SlotBytes } });
+        Replace(ProtocolOptions.Paper with { Limits = new() { MaxFeedBytes = 9 + 2 * CommandRing.SlotBytes } });
         var all = Subscribe(Leader);
         Propose(1_000, 2_000, 3_000);
 

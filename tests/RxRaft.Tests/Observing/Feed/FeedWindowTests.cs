@@ -15,8 +15,8 @@ public sealed class FeedWindowTests
         {
             var random = new Random(seed);
             var limits = new Limits { MaxFeedCommands = random.Next(1, 50), MaxFeedBytes = random.Next(1, 1_500) };
-            var window = new FeedWindow<int, ulong>(0, limits);
-            var kept = new List<AppliedCommand<ulong>>();
+            var window = new FeedWindow<int>(0, limits);
+            var kept = new List<AppliedCommand>();
             var floor = LogPosition.Zero;
             for (var index = 1UL; index < 200; index++)
             {
@@ -36,7 +36,7 @@ public sealed class FeedWindowTests
     [Fact]
     public async Task Reader_never_gets_a_command_that_was_overwritten_while_it_copied()
     {
-        var window = new FeedWindow<int, ulong>(0, new() { MaxFeedCommands = 8 });
+        var window = new FeedWindow<int>(0, new() { MaxFeedCommands = 8 });
         using var done = new CancellationTokenSource();
         var writer = Task.Factory.StartNew(() =>
         {
@@ -50,7 +50,8 @@ public sealed class FeedWindowTests
                 var page = window.Read(GetPosition(Math.Max(8, window.Latest.Entry.Index.Value) - 8));
                 for (var i = 0; i < page.Commands.Count; i++)
                 {
-                    var (index, bytes, result, _) = page.Commands[i];
+                    var (index, bytes, stored, _) = page.Commands[i];
+                    var result = stored.Unwrap<ulong>();
                     Assert.True(result == index.Value && !bytes.Span.ContainsAnyExcept((byte)result), $"{index} is torn");
                 }
             }
@@ -65,10 +66,10 @@ public sealed class FeedWindowTests
     [Fact]
     public void Large_result_has_a_page_of_its_own_so_that_a_stopped_subscriber_keeps_no_other()
     {
-        var window = new FeedWindow<int, string>(0, new());
+        var window = new FeedWindow<int>(0, new());
         int[] sizes = [10, 10, 1 << 20, 1 << 20, 10];
         for (var index = 1UL; index <= 5; index++)
-            window.Append(new(new(index), new byte[1], ""), sizes[index - 1], GetPosition(index), state: 0, isConfiguration: false);
+            window.Append(new(new(index), new byte[1], default), sizes[index - 1], GetPosition(index), state: 0, isConfiguration: false);
 
         Assert.Equal(2, window.Read(LogPosition.Zero).Commands.Count);
         Assert.Equal(1, window.Read(GetPosition(2)).Commands.Count);
@@ -79,7 +80,7 @@ public sealed class FeedWindowTests
     {
         for (var round = 0; round < 50; round++)
         {
-            var window = new FeedWindow<int, ulong>(0, new());
+            var window = new FeedWindow<int>(0, new());
             var observers = new ObserverTrampoline(Scheduler.Immediate);
             var indexes = new List<int>();
             var writer = new Thread(() =>
@@ -100,10 +101,10 @@ public sealed class FeedWindowTests
     [Fact]
     public void Large_results_of_small_commands_push_old_ones_out()
     {
-        var window = new FeedWindow<int, string>(0, new() { MaxFeedBytes = 2_500 });
+        var window = new FeedWindow<int>(0, new() { MaxFeedBytes = 2_500 });
 
         for (var index = 1UL; index <= 3; index++)
-            window.Append(new(new(index), new byte[1], "large"), resultSize: 1_000, GetPosition(index), state: 0, isConfiguration: false);
+            window.Append(new(new(index), new byte[1], default), resultSize: 1_000, GetPosition(index), state: 0, isConfiguration: false);
 
         Assert.Equal(ResetCause.TooOld, window.Read(LogPosition.Zero).Reset?.Cause);
         Assert.Equal(2, window.Read(GetPosition(1)).Commands.Count);
@@ -124,21 +125,21 @@ public sealed class FeedWindowTests
     /// <summary>Each term has 16 entries.</summary>
     private static LogPosition GetPosition(ulong index) => new(new((index + 15) / 16), new(index));
 
-    private static int GetSize(AppliedCommand<ulong> command) => CommandRing<ulong>.SlotBytes + command.Bytes.Length;
+    private static int GetSize(AppliedCommand command) => CommandRing.SlotBytes + command.Bytes.Length;
 
-    private static string Describe(AppliedCommand<ulong> command) =>
+    private static string Describe(AppliedCommand command) =>
         $"{command.Index} {command.Result} {Convert.ToBase64String(command.Bytes.Span)}";
 
-    private static AppliedCommand<ulong> Append(FeedWindow<int, ulong> window, ulong index, int length)
+    private static AppliedCommand Append(FeedWindow<int> window, ulong index, int length)
     {
         var bytes = new byte[length];
         bytes.AsSpan().Fill((byte)index);
-        var command = new AppliedCommand<ulong>(new(index), bytes, index);
+        var command = new AppliedCommand(new(index), bytes, RaftResult.Create<byte[], ulong>(index));
         window.Append(command, resultSize: 0, GetPosition(index), state: 0, isConfiguration: false);
         return command;
     }
 
-    private static IEnumerable<AppliedCommand<ulong>> ReadAll(FeedWindow<int, ulong> window, LogPosition after)
+    private static IEnumerable<AppliedCommand> ReadAll(FeedWindow<int> window, LogPosition after)
     {
         while (after != window.Latest.Entry)
         {

@@ -7,7 +7,7 @@ public sealed class ResultSizeTests
 {
     private const int Window = 8 << 20;
 
-    private readonly ResultSizes<object?> sizes = new(Window, usesAllocations: true);
+    private readonly ResultSizes sizes = new(Window, usesAllocations: true);
     private ImmutableList<string> names = [];
 
     [Fact]
@@ -97,7 +97,8 @@ public sealed class ResultSizeTests
     private int Apply(Func<object?> command)
     {
         sizes.Start();
-        return sizes.Measure(command(), commandBytes: 0, state: (Version: 1, Tuple(names)));
+        var result = RaftResult.Create<Func<object?>, object?>(command());
+        return sizes.Measure(result, commandBytes: 0, state: (Version: 1, Tuple(names)));
     }
 
     private abstract record Named(string Name);

@@ -59,7 +59,7 @@ internal sealed class TimerRunner<TState>(
 
     /// <summary>Submits the timers that are due, and waits for the next one.</summary>
     /// <param name="applied">The state machine after the entries that it has applied; null if it has stopped applying.</param>
-    public void Check(ReplicatedStateBuilder<TState, RaftResult>? applied)
+    public void Check(ReplicatedStateBuilder<TState>? applied)
     {
         var node = view.State;
         var isSearching = lookahead is { HasEnded: false };
@@ -91,7 +91,7 @@ internal sealed class TimerRunner<TState>(
         if (isSearching) WakeBy(view.Now + PollInterval);
     }
 
-    private void CheckAsLeader(NodeState node, ReplicatedStateBuilder<TState, RaftResult> applied)
+    private void CheckAsLeader(NodeState node, ReplicatedStateBuilder<TState> applied)
     {
         if (TimerEntries.ArePending(node, applied.LastApplied)) return;     // the next check follows when they are applied
 
@@ -115,7 +115,7 @@ internal sealed class TimerRunner<TState>(
         }
     }
 
-    private void FireOrWait(NodeState node, ReplicatedStateBuilder<TState, RaftResult> applied, MonotonicTime now)
+    private void FireOrWait(NodeState node, ReplicatedStateBuilder<TState> applied, MonotonicTime now)
     {
         lookahead = null;
         var next = dueTimers.GetNext(applied.State, now);

@@ -106,7 +106,7 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
 
     /// <returns>False if the window no longer has them all.</returns>
     private bool TryVisitCommands(
-        AppliedState<TState> before, AppliedState<TState> after, Action<FeedPosition, AppliedCommand<RaftResult>> visit)
+        AppliedState<TState> before, AppliedState<TState> after, Action<FeedPosition, AppliedCommand> visit)
     {
         for (var position = before.Entry; position.Index < after.Entry.Index;)
         {

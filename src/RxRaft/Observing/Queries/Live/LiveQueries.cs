@@ -18,7 +18,7 @@ internal sealed record LiveQueryServices<TState>(
     Func<MonotonicTime> Now, IScheduler Timers, Func<ObserverScheduler> CreateScheduler, bool ChecksEachState,
     Action<string, Exception?> ReportWrongKeys)
 {
-    public FeedWindow<TState, RaftResult> Window => Feed.Window;
+    public FeedWindow<TState> Window => Feed.Window;
 
     /// <summary>Whether reports may quote commands, arguments and exceptions, because they fail a simulation and reach no log.</summary>
     public bool ShowsData { get; init; }

@@ -2,7 +2,7 @@ namespace RxRaft;
 
 /// <summary>What is needed of a state machine to apply a log to it, and to write its snapshots.</summary>
 /// <remarks>§2.1. Applications derive from <c>RaftStateMachine</c>, whose comments have the rules for each of these members.</remarks>
-internal interface IStateMachine<TState, TCommand, TResult>
+internal interface IReplicatedMachine<TState>
 {
     TState InitialState { get; }
 
@@ -12,12 +12,15 @@ internal interface IStateMachine<TState, TCommand, TResult>
 
     ISerializer<TState> StateSerializer { get; }
 
-    ISerializer<TCommand> CommandSerializer { get; }
-
     /// <summary>Converts results for snapshots. Stored results answer clients that retry a command (§6.3).</summary>
-    ISerializer<TResult> ResultSerializer { get; }
+    ISerializer<RaftResult> ResultSerializer { get; }
 
-    (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context);
+    /// <summary>Deserializes a command of the log. The core never looks into it. An exception stops the node.</summary>
+    object ReadCommand(ReadOnlyMemory<byte> bytes);
+
+    /// <summary>Applies a command. An exception becomes its outcome, unless it is one of the <see cref="LocalFailures"/>.</summary>
+    /// <param name="command">It must come from <see cref="ReadCommand"/> of this state machine.</param>
+    (TState State, RaftResult Result) ApplyCommand(TState state, object command, ApplyContext context);
 
     /// <summary>Returns the serialized command of the next timer of a clock; null if none is due, or its command cannot be used.</summary>
     /// <param name="expected">The command in the entry.</param>

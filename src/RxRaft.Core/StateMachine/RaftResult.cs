@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace RxRaft;
 
-/// <summary>The result of any <see cref="ICommand{TState, TResult}"/>, as a node keeps it. Immutable.</summary>
+/// <summary>The result of any command, as a node keeps it. Immutable.</summary>
 /// <remarks>Two are equal if their commands have the same type, and their values are equal.</remarks>
 internal readonly record struct RaftResult
 {
@@ -20,6 +20,9 @@ internal readonly record struct RaftResult
 
     /// <summary>The bits of a value that is an integer or a flag, without a box; null for all other values.</summary>
     public long? Integer => reference is SmallValues { IsInteger: true } ? bits : null;
+
+    /// <summary>Whether it may keep objects alive.</summary>
+    public bool MayHoldObjects => reference is not (SmallValues or null);
 
     public Type CommandType => FindCommandType() ?? throw new InvalidOperationException("No command has returned this result");
 
@@ -40,12 +43,8 @@ internal readonly record struct RaftResult
 
         var bits = 0L;
         Unsafe.As<long, TResult>(ref bits) = value;
-        return new(SmallValues<TCommand, TResult>.Instance, bits);
+        return new(SharedValues<TCommand, TResult>.Instance, bits);
     }
-
-    /// <summary>Returns whether the result of any state machine may keep objects alive.</summary>
-    public static bool MayHoldObjects<TResult>(TResult result) =>
-        RuntimeHelpers.IsReferenceOrContainsReferences<TResult>() && result is not RaftResult { reference: SmallValues or null };
 
     /// <summary>Returns the value for the caller that has proposed a type of command.</summary>
     /// <exception cref="ArgumentException">It is the result of another type of command.</exception>
@@ -54,7 +53,8 @@ internal readonly record struct RaftResult
     /// <inheritdoc cref="Select"/>
     public static object? SelectValue(Type command, RaftResult result) => result.RequireCommand(command).Value;
 
-    public TResult Unwrap<TResult>() => reference is SmallValues<TResult> ? SmallValues<TResult>.Read(bits) : (TResult)reference!;
+    public TResult Unwrap<TResult>() =>
+        reference is SmallValues small && small.ValueType == typeof(TResult) ? ReadBits<TResult>(bits) : (TResult)reference!;
 
     private Type? FindCommandType() =>
         reference is SmallValues small ? small.CommandType : Type.GetTypeFromHandle(RuntimeTypeHandle.FromIntPtr((nint)bits));
@@ -65,28 +65,22 @@ internal readonly record struct RaftResult
 
     private static bool FitsIntoBits<T>() => !RuntimeHelpers.IsReferenceOrContainsReferences<T>() && Unsafe.SizeOf<T>() <= sizeof(long);
 
-    private abstract class SmallValues
+    private static T ReadBits<T>(long bits) => Unsafe.As<long, T>(ref bits);
+
+    /// <summary>Says what the bits mean in the results of one type of command.</summary>
+    private sealed class SmallValues(Type commandType, Type valueType, Func<long, object?> box)
     {
-        public abstract Type CommandType { get; }
+        public Type CommandType { get; } = commandType;
 
-        public abstract bool IsInteger { get; }
+        public Type ValueType { get; } = valueType;
 
-        public abstract object? Box(long bits);
+        public bool IsInteger { get; } = valueType.IsPrimitive && valueType != typeof(float) && valueType != typeof(double);
+
+        public Func<long, object?> Box { get; } = box;
     }
 
-    private abstract class SmallValues<TResult> : SmallValues
+    private static class SharedValues<TCommand, TResult>
     {
-        public override bool IsInteger => typeof(TResult).IsPrimitive && default(TResult) is not (float or double);
-
-        public static TResult Read(long bits) => Unsafe.As<long, TResult>(ref bits);
-
-        public override object? Box(long bits) => Read(bits);
-    }
-
-    private sealed class SmallValues<TCommand, TResult> : SmallValues<TResult>
-    {
-        public static readonly SmallValues<TCommand, TResult> Instance = new();
-
-        public override Type CommandType => typeof(TCommand);
+        public static readonly SmallValues Instance = new(typeof(TCommand), typeof(TResult), static bits => ReadBits<TResult>(bits));
     }
 }
