@@ -6,7 +6,7 @@ namespace RxRaft;
 /// <summary>The state machines of one node, and what they share.</summary>
 internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisitor<StateMachineNode>
 {
-    private readonly List<IEntryApplier> appliers = [];
+    private readonly List<IMachineReplica> replicas = [];
     private readonly Dictionary<string, StateMachineNode> byName = [];
     private readonly Dictionary<string, Func<KeyValuePair<string, QueryCounters>[]>> queryCounters = [];
     private readonly Dictionary<string, FeedConfirmations> feeds = [];
@@ -71,7 +71,7 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
     StateMachineNode IStateMachineVisitor<StateMachineNode>.Visit<TState>(RaftStateMachine<TState> stateMachine)
     {
         var node = new StateMachineNode<TState>(this, stateMachine);
-        appliers.Add(node.Applier);
+        replicas.Add(node.Replica);
         queryCounters.Add(node.MachineName, node.LiveQueries.GetCounters);
         feeds.Add(node.MachineName, node.Feed.Confirmations);
         return node;
@@ -80,12 +80,12 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
     private void Run()
     {
         var threads = runtime.Threads;
-        var replica = new Replica(runtime.Clients.Pending, [.. appliers]);
+        var replica = new Replica(runtime.Clients.Pending, [.. replicas]);
         var dryRuns = new UpgradeDryRuns(threads.LeaderWork, threads.Timers, runtime.Report);
         var surveyor = new StateSurveyor(replica, threads.StateMachine, threads.Snapshots, runtime.Report, Checks.ChecksReplay);
         var worker = new StateMachineWorker(
             replica, runtime.Options.Storage, runtime.Clients.Pending, threads.StateMachine, threads.Snapshots, runtime.Options.Protocol,
             Progress, dryRuns, Checks, surveyor);
-        runtime.Start(worker, surveyor, appliers is [] ? null : new(Progress));
+        runtime.Start(worker, surveyor, replicas is [] ? null : new(Progress));
     }
 }

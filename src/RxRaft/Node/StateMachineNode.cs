@@ -11,7 +11,7 @@ internal abstract class StateMachineNode(NodeRuntime runtime, string machineName
 {
     public NodeRuntime Runtime => runtime;
 
-    /// <inheritdoc cref="IEntryApplier.MachineName"/>
+    /// <inheritdoc cref="IMachineReplica.MachineName"/>
     public string MachineName => machineName;
 
     public NodeId Id => State.Self;
@@ -45,7 +45,7 @@ internal interface IStateMachineNodeVisitor<out T>
     T Visit<TState>(StateMachineNode<TState> node);
 }
 
-/// <summary>Builds and holds what one state machine needs at one node: its applier, timers, feed, queries and client.</summary>
+/// <summary>Builds and holds what one state machine needs at one node: its replica, timers, feed, queries and client.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The subject holds no resources")]
 internal sealed class StateMachineNode<TState> : StateMachineNode
 {
@@ -57,7 +57,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         : base(machines.Runtime, definition.ProtocolName)
     {
         (Definition, progress) = (definition, machines.Progress);
-        Shortages = new(Runtime.View, isMeasuring: () => Applier!.Meter is { IsOutrun: true }, key => Applier!.FindOutcome(key));
+        Shortages = new(Runtime.View, isMeasuring: () => Replica!.Memory.Meter is { IsOutrun: true }, key => Replica!.FindOutcome(key));
         Queries = new(Id, definition);
         Feed = new(
             definition, Runtime.View, Runtime.Clients.Internal, Runtime.Threads.Timers, Runtime.Threads.Observers, CreateFilterChecks(),
@@ -66,7 +66,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         LiveQueries = StartLiveQueries();
         Client = new(new NodeChannel<TState>(this, CreateChannel(Runtime.Clients)));
         internalProposer = new(CreateChannel(Runtime.Clients.Internal));
-        Applier = CreateApplier(machines);
+        Replica = CreateReplica(machines);
     }
 
     public RaftStateMachine<TState> Definition { get; }
@@ -77,7 +77,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
     public StateMachineClient<TState> Client { get; }
 
     /// <summary>Only for the thread that applies commands.</summary>
-    public EntryApplier<TState> Applier { get; }
+    public MachineReplica<TState> Replica { get; }
 
     public ShortageGate Shortages { get; }
 
@@ -124,7 +124,7 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
         return Telemetry?.MeasureReads(count: 1, Start) ?? Start();
 
         Task<T> Start() => Runtime.Clients.Repeat(
-            end => Runtime.Clients.Read(() => read(Applier.State), end, cancellationToken), cancellationToken, deadline: deadline);
+            end => Runtime.Clients.Read(() => read(Replica.State), end, cancellationToken), cancellationToken, deadline: deadline);
     }
 
     /// <summary>Proposes a command of RxRaft itself: see <see cref="ClientRequests.Internal"/>.</summary>
@@ -141,18 +141,17 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
     private LocalChannel<TState> CreateChannel(ClientRequests requests) =>
         new(Runtime.View, requests, Definition, () => ElapsedTime, KeyLimit, Shortages, MachineName);
 
-    private EntryApplier<TState> CreateApplier(NodeStateMachines machines)
+    private MachineReplica<TState> CreateReplica(NodeStateMachines machines)
     {
         var (options, threads, finding) = (Runtime.Options, Runtime.Threads, new StrongBox<string?>());
-        return new(
-            options.Simulation.Decorator?.Decorate(Id, Definition) ?? AddChecks(finding), Runtime.Clients.Pending, states, progress,
-            threads.StateMachine, Feed, new(options.Protocol.Limits.IdempotencyLimit, machines.KeyRoom, KeyLimit), machines.Checks,
-            MachineName)
+        var stateMachine = options.Simulation.Decorator?.Decorate(Id, Definition) ?? AddChecks(finding);
+        var keys = new KeyMemory(options.Protocol.Limits.IdempotencyLimit, machines.KeyRoom, KeyLimit);
+        var memory = new MemoryTracker<TState>(keys, machines.Memory.IsLimited ? CreateMeter() : null, options.Time);
+        var publisher = new StatePublisher<TState>(states, Feed, progress);
+        return new(stateMachine, Runtime.Clients.Pending, publisher, memory, machines.Checks, threads.StateMachine, MachineName)
         {
             MaxVerifiedBytes = options.Protocol.Snapshots.MaxVerifiedBytes,
             DryRunMachine = AddChecks(finding: new()),
-            Meter = machines.Memory.IsLimited ? CreateMeter() : null,
-            Time = options.Time,
             Timers = new(
                 new(AddChecks(finding), Runtime.Clients, Runtime.View, MachineName), Runtime.View, threads.Timers, Runtime.Report,
                 (kind, problem) => machines.TimerAlarm.Set(MachineName, kind, problem))

@@ -122,7 +122,7 @@ public sealed class KeyMemoryTests : IDisposable
         Assert.Equal(100, results.Count(result => result.IsCompletedSuccessfully));
     }
 
-    private bool IsKnown(NodeId node, int key) => cluster.GetStateMachine<int>(node).Applier.FindOutcome(new($"{key}")) is not null;
+    private bool IsKnown(NodeId node, int key) => cluster.GetStateMachine<int>(node).Replica.FindOutcome(new($"{key}")) is not null;
 
     private bool IsAccepted(int key)
     {

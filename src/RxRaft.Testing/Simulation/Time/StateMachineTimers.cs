@@ -46,7 +46,7 @@ internal static class StateMachineTimers
     {
         public Unit Visit<TState>(RaftStateMachine<TState> stateMachine)
         {
-            machines.Get<TState>().Applier.Timers?.Wake();
+            machines.Get<TState>().Replica.Timers?.Wake();
             return Unit.Default;
         }
     }

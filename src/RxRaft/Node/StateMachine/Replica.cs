@@ -6,16 +6,16 @@ namespace RxRaft;
 /// <summary>The state machines of one node. It gives each entry to those that it is for. Not thread-safe.</summary>
 /// <param name="requests">The clients that wait for results.</param>
 /// <param name="all">The state machines of this program, if it has any.</param>
-internal sealed class Replica(PendingRequests requests, params IEntryApplier[] all)
+internal sealed class Replica(PendingRequests requests, params IMachineReplica[] all)
 {
     /// <summary>In the order of <see cref="ClusterMetadata.ActiveMachines"/>.</summary>
-    private IEntryApplier[] active = [];
+    private IMachineReplica[] active = [];
 
     /// <summary>The same by their <see cref="SessionId.MachineNumber"/>, and null for a number that is not in use.</summary>
-    private volatile IEntryApplier?[] byNumber = [];
+    private volatile IMachineReplica?[] byNumber = [];
 
     /// <summary>Those that are not active, or support a higher level.</summary>
-    private IEntryApplier[] upgradable = [];
+    private IMachineReplica[] upgradable = [];
 
     /// <summary>Why nothing is applied any more; null while the state machines run.</summary>
     private Input.ApplyStopped? stopped;
@@ -94,7 +94,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
     /// <inheritdoc cref="Stop(Input.ApplyStopped)"/>
     public Input.ApplyStopped Stop(string problem) => stopped ??= new(lastIndex, problem);
 
-    /// <inheritdoc cref="IEntryApplier.AddWakeUps"/>
+    /// <inheritdoc cref="IMachineReplica.AddWakeUps"/>
     public IObservable<StateMachineWorkItem> AddWakeUps(IObservable<StateMachineWorkItem> work) =>
         all.Aggregate(work, (items, machine) => machine.AddWakeUps(items));
 
@@ -106,13 +106,13 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
             machines[(firstWithTimers + i) % machines.Length].CheckTimers(isWakeUp, isApplying: !HasStopped);
     }
 
-    /// <inheritdoc cref="IEntryApplier.End"/>
+    /// <inheritdoc cref="IMachineReplica.End"/>
     public void End(Exception? reason)
     {
         foreach (var machine in all) machine.End(reason);
     }
 
-    private StateUpgrade CaptureUpgrade(IEntryApplier machine) => machine.CaptureUpgrade() with { IsActive = active.Contains(machine) };
+    private StateUpgrade CaptureUpgrade(IMachineReplica machine) => machine.CaptureUpgrade() with { IsActive = active.Contains(machine) };
 
     private Input.ApplyStopped? Dispatch(EntryRun run)
     {
@@ -130,7 +130,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
         return null;
     }
 
-    private Input.ApplyStopped? ApplyToOwner(EntryRun run, IEntryApplier owner)
+    private Input.ApplyStopped? ApplyToOwner(EntryRun run, IMachineReplica owner)
     {
         if (owner.Apply(run, HasLostLease(run.First.Payload)) is { } failure) return failure;
 
@@ -171,19 +171,19 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
     /// <returns>Null if this program has all active state machines.</returns>
     private Input.ApplyStopped? Activate(ClusterMetadata metadata)
     {
-        var found = new IEntryApplier?[1 + metadata.StateMachines.Count];
+        var found = new IMachineReplica?[1 + metadata.StateMachines.Count];
         foreach (var (name, _) in metadata.ActiveMachines)
         {
-            if (all.FirstOrDefault(machine => machine.MachineName == name) is not { } applier)
+            if (all.FirstOrDefault(machine => machine.MachineName == name) is not { } known)
                 return ApplyReports.ForMissingMachine(name, LastApplied);
-            found[(int)metadata.FindMachineNumber(name)] = applier;
+            found[(int)metadata.FindMachineNumber(name)] = known;
         }
 
         if (byNumber.Where((machine, number) => machine is not null && machine != found.ElementAtOrDefault(number)).Any())
             throw new InvariantViolationException("an active state machine keeps its number for ever");
 
         byNumber = found;
-        active = [.. found.OfType<IEntryApplier>()];
+        active = [.. found.OfType<IMachineReplica>()];
 
         // After the last upgrade, a dry run of nothing ends the alarm of a node that was behind, and has tried old data.
         var wasUpgradable = upgradable is not [];

@@ -6,7 +6,7 @@ namespace RxRaft;
 /// <summary>A <see cref="StateCopy{TState}"/> of any types.</summary>
 internal interface IStateCopy
 {
-    /// <inheritdoc cref="IEntryApplier.MachineName"/>
+    /// <inheritdoc cref="IMachineReplica.MachineName"/>
     string MachineName { get; }
 
     LogIndex LastApplied { get; }

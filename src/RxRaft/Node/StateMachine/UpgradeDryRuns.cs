@@ -11,6 +11,31 @@ internal sealed record StateUpgrade(string MachineName, int Level, Func<bool> Ru
 {
     public bool IsActive { get; init; }
 
+    /// <summary>Returns the upgrade of the current state. Later entries do not affect it.</summary>
+    /// <param name="maxVerifiedBytes">See <see cref="SnapshotPolicy.MaxVerifiedBytes"/>.</param>
+    public static StateUpgrade Capture<TState>(
+        IStateMachine<TState> machine, ReplicatedStateBuilder<TState> current, long? maxVerifiedBytes)
+    {
+        var (state, level, libraryLevel) = (current.State, current.FeatureLevel, current.LibraryLevel);
+        return new(current.MachineName, machine.MaxFeatureLevel, () =>
+        {
+            // An upgrade that changes objects in place must not damage the real state.
+            var upgraded = machine.AllowsMutableTypes ? machine.StateSerializer.Deserialize(machine.StateSerializer.ToBytes(state)) : state;
+            var verifier = new SnapshotVerifier<TState>(machine, maxVerifiedBytes);
+
+            // The cluster may stay at any of the levels, and takes a snapshot there.
+            for (var next = Math.Max(level, machine.MinFeatureLevel) + 1; next <= machine.MaxFeatureLevel; next++)
+            {
+                using (InvariantScope.EnterAt(libraryLevel)) upgraded = machine.Upgrade(upgraded, next - 1, next);
+                verifier.VerifyLevel(upgraded, next);
+                verifier.VerifyWithoutSnapshot(upgraded);
+                machine.GetNextTimer(upgraded);     // it must not throw at any level
+            }
+
+            return machine.GetNextTimer(upgraded) is not null;
+        });
+    }
+
     public override string ToString() =>
         TextFormat.Invariant($"UpgradeState of {StateMachineLevel.Describe(MachineName)} to level {Level}");
 }

@@ -129,9 +129,10 @@ public sealed class StateMachineWorkerTests
         var node = Raft.Boot(new(1), ClusterConfiguration.Of(1), ProtocolOptions.Default, PersistentState.Empty, startId: 1).State;
         var checks = new ReplicaChecks(() => node, storage, requests, progress, TimeEnvironment.Virtual, report: _ => { });
         var keys = new KeyMemory(Limits.Default.IdempotencyLimit, new(bytes: 0), new());
-        var applier = new EntryApplier<Arr<string>>(stateMachine, requests, states, progress, scheduler, feed: null, keys, checks);
+        var memory = new MemoryTracker<Arr<string>>(keys, meter: null, TimeEnvironment.Virtual);
+        var machine = new MachineReplica<Arr<string>>(stateMachine, requests, new(states, feed: null, progress), memory, checks, scheduler);
         var dryRuns = new UpgradeDryRuns(snapshotScheduler, scheduler, report: _ => { });
-        var replica = new Replica(requests, applier);
+        var replica = new Replica(requests, machine);
         var surveyor = new StateSurveyor(replica, scheduler, snapshotScheduler, surveys.Add, storesDigests: false);
         return new(replica, storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, dryRuns, checks, surveyor);
     }

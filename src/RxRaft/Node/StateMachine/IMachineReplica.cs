@@ -2,8 +2,8 @@ using System.Buffers;
 
 namespace RxRaft;
 
-/// <summary>An <see cref="EntryApplier{TState}"/> of any types.</summary>
-internal interface IEntryApplier
+/// <summary>A <see cref="MachineReplica{TState}"/> with any type of state.</summary>
+internal interface IMachineReplica
 {
     /// <summary>The name of the state machine in the protocol: <see cref="StateMachineLevel.Main"/> for <c>main</c>.</summary>
     string MachineName { get; }
