@@ -45,7 +45,8 @@ internal sealed class CommandProposer<TState>(ICommandChannel<TState> channel, A
         try
         {
             requests.ThrowIfClosed(command.CancellationToken);
-            command.Prepared = channel.Prepare(value, idempotencyKey);
+            var isCallerEssential = channel.AdmitsEssentialCallers && EssentialScope.IsActive;
+            command.Prepared = channel.Prepare(value, idempotencyKey, isCallerEssential);
             if (channel.UsesFences && LeaseScope.FindLeases(command.CancellationToken) is { } leases)
                 command.Prepared = command.Prepared with { Leases = leases };
             command.Deadline = requests.CreateDeadline();

@@ -19,10 +19,14 @@ internal interface ICommandChannel<TState>
     /// <summary>Whether its commands depend on the leases of their callers. Those of RxRaft's own machinery do not.</summary>
     bool UsesFences { get; }
 
+    /// <summary>Whether it lets the commands of an <see cref="EssentialScope"/> pass a shortage. Only a node can.</summary>
+    bool AdmitsEssentialCallers { get; }
+
     /// <summary>Serializes a command.</summary>
     /// <param name="command">The caller's command.</param>
     /// <param name="idempotencyKey">Null if the caller gave none.</param>
-    PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey);
+    /// <param name="isCallerEssential">Whether the caller is in an <see cref="EssentialScope"/>.</param>
+    PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey, bool isCallerEssential);
 
     /// <summary>Makes one attempt to open a session.</summary>
     /// <param name="isOrdered">See <see cref="Payload.OpenSession.IsOrdered"/>.</param>

@@ -21,13 +21,16 @@ internal sealed class LocalChannel<TState>(
 
     public bool UsesFences { get; } = requests != requests.Internal && !stateMachine.GrantsLeases;
 
-    public PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey)
+    /// <remarks>The commands of the internal channel pass anyway.</remarks>
+    public bool AdmitsEssentialCallers { get; } = requests != requests.Internal;
+
+    public PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey, bool isCallerEssential)
     {
         var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue)
             .AllowLevel1(stateMachine.CommandSerializer, node.State);
 
         // RxRaft's own commands are essential. An item of an outbox that could not be marked as done would be sent again.
-        if (requests == requests.Internal || (EssentialScope.IsActive && StateQuota.HasReserve(node.State)))
+        if (requests == requests.Internal || (isCallerEssential && StateQuota.HasReserve(node.State)))
             prepared = prepared with { IsEssential = true };
         if (idempotencyKey is null) return prepared;
 

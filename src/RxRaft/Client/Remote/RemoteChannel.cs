@@ -20,10 +20,12 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
 
     public bool UsesFences { get; } = !stateMachine.GrantsLeases;
 
+    public bool AdmitsEssentialCallers => false;
+
     private MonotonicTime Now => sender.Pool.Loop.Time;
 
     /// <remarks>The node that receives the command checks whether its feature level is active.</remarks>
-    public PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey)
+    public PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey, bool isCallerEssential)
     {
         var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
         var plain = stateMachine.CommandSerializer.ToPlain(bytes.Memory);

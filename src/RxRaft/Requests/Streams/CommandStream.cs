@@ -159,7 +159,8 @@ internal sealed class CommandStream<TState> : IAsyncEnumerator<RaftResult>
         try
         {
             if (command is null) throw new ArgumentNullException(nameof(command), "A command of the stream is null");
-            var prepared = streams.Channel.Prepare(command, idempotencyKey: null);
+            var isCallerEssential = streams.Channel.AdmitsEssentialCallers && EssentialScope.IsActive;
+            var prepared = streams.Channel.Prepare(command, idempotencyKey: null, isCallerEssential);
             var leases = streams.Channel.UsesFences ? LeaseScope.FindLeases(cancellationToken) : null;
             if (expectsOverlap) CheckOverlap(prepared);
             else window.Add(new(answers) { Prepared = prepared with { Leases = leases } });
