@@ -54,7 +54,7 @@ internal sealed class LockAttemptRunner(LockRequests requests, LockMetrics metri
         LockEffect.Forget => new(Forget()),
         LockEffect.BackOff(var until) => BackOffAsync(until),
         LockEffect.LogWait(var reason, _) => new(LogWait(reason)),
-        _ => throw new UnreachableException($"{effect} ends the attempt"),
+        LockEffect.Succeed or LockEffect.TimeOut or LockEffect.Fail => throw new UnreachableException($"{effect} ends the attempt"),
     };
 
     private async ValueTask<LockInput> AddClaimAsync()

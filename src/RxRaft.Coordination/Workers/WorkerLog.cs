@@ -8,16 +8,16 @@ internal static partial class WorkerLog
     public static void Write(this ILogger logger, WorkerEffect.Log line)
     {
         var (notice, group, detail) = line;
-        switch (notice)
+        Action write = notice switch
         {
-            case WorkerNotice.Joined: logger.GroupJoined(group, detail); break;
-            case WorkerNotice.JoinDelayed: logger.JoinDelayed(detail); break;
-            case WorkerNotice.JoinRefused: logger.JoinRefused(group is "" ? "its groups" : $"the group '{group}'", detail); break;
-            case WorkerNotice.LeaseLost: logger.MemberLeaseLost(detail); break;
-            case WorkerNotice.ShareWithheld: logger.ShareWithheld(group, detail); break;
-            case WorkerNotice.RunStuck: logger.PartitionWorkStuck(detail, group); break;
-            default: throw Unreachable.Case(notice);
-        }
+            WorkerNotice.Joined => () => logger.GroupJoined(group, detail),
+            WorkerNotice.JoinDelayed => () => logger.JoinDelayed(detail),
+            WorkerNotice.JoinRefused => () => logger.JoinRefused(group is "" ? "its groups" : $"the group '{group}'", detail),
+            WorkerNotice.LeaseLost => () => logger.MemberLeaseLost(detail),
+            WorkerNotice.ShareWithheld => () => logger.ShareWithheld(group, detail),
+            WorkerNotice.RunStuck => () => logger.PartitionWorkStuck(detail, group),
+        };
+        write();
     }
 
     /// <param name="failure">Null if the attempt has returned.</param>

@@ -43,7 +43,7 @@ internal sealed class ClientConnection : IDisposable
     {
         unanswered = new(access.Share.Owner);
         (this.connection, this.client, this.access, this.handler, this.options) = (connection, client, access, handler, options);
-        credits = new(Loop, Credits.Start(options.FrameTimeout, Loop.Time), () => new CreditInput.Tick(connection.Traffic), Execute);
+        credits = new(Loop, Credits.Start(options.FrameTimeout, Loop.Time), () => new CreditInput.Tick(connection.Traffic), Interpret);
         replies = CreateLane(lane => Loop.Schedule(lane.Execute));
         commandReplies = CreateLane(handler.QueueContinuation);
         readReplies = CreateLane(RunOnWorker);
@@ -78,16 +78,12 @@ internal sealed class ClientConnection : IDisposable
         connection.StartReading(Loop, OnBytes);
     }
 
-    private void Execute(CreditEffect effect)
+    private Action Interpret(CreditEffect effect) => effect switch
     {
-        switch (effect)
-        {
-            case CreditEffect.SendStatus: SendStatus(); break;
-            case CreditEffect.ResumeReading: connection.StartReading(Loop, OnBytes); break;
-            case CreditEffect.TimeOut: connection.Close(new TimeoutException($"Nothing was read for {options.FrameTimeout}")); break;
-            default: throw Unreachable.Case(effect);
-        }
-    }
+        CreditEffect.SendStatus => () => SendStatus(),
+        CreditEffect.ResumeReading => () => connection.StartReading(Loop, OnBytes),
+        CreditEffect.TimeOut => () => connection.Close(new TimeoutException($"Nothing was read for {options.FrameTimeout}")),
+    };
 
     private void OnBytes()
     {

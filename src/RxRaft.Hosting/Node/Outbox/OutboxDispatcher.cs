@@ -27,7 +27,7 @@ internal sealed class OutboxDispatcher<T>
     {
         (this.node, this.getOutbox, this.reports) = (node, getOutbox, reports);
         steps = new(node.Threads.Observers, node.Threads.ApplicationTimers);
-        schedule = new(steps, () => node.View.ApplicationTime, new(options), () => CreateInput(new OutboxEvent.Tick()), Execute);
+        schedule = new(steps, () => node.View.ApplicationTime, new(options), () => CreateInput(new OutboxEvent.Tick()), Interpret);
     }
 
     public DateTimeOffset WallClock =>
@@ -88,14 +88,10 @@ internal sealed class OutboxDispatcher<T>
         }
     }
 
-    private void Execute(OutboxEffect<T> effect)
+    private Action Interpret(OutboxEffect<T> effect) => effect switch
     {
-        switch (effect)
-        {
-            case OutboxEffect<T>.Start(var attempt): attempts!.Start(attempt, Post); break;
-            case OutboxEffect<T>.SetWorking(var isWorking): reports.SetWorking(this, isWorking); break;
-            case OutboxEffect<T>.SetAlarm(var message): reports.SetAlarm(this, AlarmKind.OutboxStuck, message.Case as string); break;
-            default: throw Unreachable.Case(effect);
-        }
-    }
+        OutboxEffect<T>.Start(var attempt) => () => attempts!.Start(attempt, Post),
+        OutboxEffect<T>.SetWorking(var isWorking) => () => reports.SetWorking(this, isWorking),
+        OutboxEffect<T>.SetAlarm(var message) => () => reports.SetAlarm(this, AlarmKind.OutboxStuck, message.Case as string),
+    };
 }

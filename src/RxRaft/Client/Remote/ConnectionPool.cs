@@ -42,7 +42,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         }
 
         Route = new(Connection: null, Leader: 0, Loop.Time, replaced.Token);
-        routing = new(Loop, new(ProbeInterval: options.SilenceTimeout / 2), () => new RouteInput.Tick(), Execute);
+        routing = new(Loop, new(ProbeInterval: options.SilenceTimeout / 2), () => new RouteInput.Tick(), Interpret);
         routing.States.Select(route => route.HasConfirmedLeader).DistinctUntilChanged().Subscribe(SetSpare);
 
         routing.States.Skip(1).Subscribe(Observers.OnRouteChanged);     // the first state has no addresses
@@ -88,20 +88,15 @@ internal sealed class ConnectionPool : IAsyncDisposable
         }
     }
 
-    private void Execute(RouteEffect effect)
+    private Action Interpret(RouteEffect effect) => effect switch
     {
-        switch (effect)
-        {
-            case RouteEffect.AddLink(var id, var address): AddLink(id, address); break;
-            case RouteEffect.RemoveLink(var id): RemoveLink(id); break;
-            case RouteEffect.Reconnect(var id): links[id].Reconnect(); break;
-            case RouteEffect.Switch(var best): Switch(best.Case as OpenLink); break;
-            case RouteEffect.Report(var address, var problem):
-                Report(options.OnConnectionChanged, new() { Address = address, Problem = problem.Case as string });
-                break;
-            default: throw Unreachable.Case(effect);
-        }
-    }
+        RouteEffect.AddLink(var id, var address) => () => AddLink(id, address),
+        RouteEffect.RemoveLink(var id) => () => RemoveLink(id),
+        RouteEffect.Reconnect(var id) => () => links[id].Reconnect(),
+        RouteEffect.Switch(var best) => () => Switch(best.Case as OpenLink),
+        RouteEffect.Report(var address, var problem) =>
+            () => Report(options.OnConnectionChanged, new() { Address = address, Problem = problem.Case as string }),
+    };
 
     private void AddLink(long id, string address)
     {

@@ -139,17 +139,17 @@ internal sealed class NodeConnection : IDisposable
     {
         var keepAliveInterval = welcome.PingIntervalMs > 0 ? TimeSpan.FromMilliseconds(welcome.PingIntervalMs) : silenceTimeout;
         var watch = new ReducerRunner<NodeWatch, WatchInput, WatchEffect>(
-            Loop, NodeWatch.Start(silenceTimeout, keepAliveInterval, Loop.Time), Sample, Execute);
+            Loop, NodeWatch.Start(silenceTimeout, keepAliveInterval, Loop.Time), Sample, Interpret);
         connection.WhenClosed(_ => watch.Dispose());
         connection.StartReading(Loop, () => DeliverReplies(onStatus));
 
         WatchInput Sample() => new(connection.Traffic, Volatile.Read(ref awaitedReplies) > 0 ? LinkUrgency.Urgent : getUrgency());
 
-        void Execute(WatchEffect effect)
+        Action Interpret(WatchEffect effect) => effect switch
         {
-            if (effect == WatchEffect.Ping) requests.Add(new() { Id = CreateId(), Ping = new() });
-            else TimeOut(silenceTimeout);
-        }
+            WatchEffect.Ping => () => requests.Add(new() { Id = CreateId(), Ping = new() }),
+            WatchEffect.TimeOut => () => TimeOut(silenceTimeout),
+        };
     }
 
     public void Dispose() => connection.Dispose();

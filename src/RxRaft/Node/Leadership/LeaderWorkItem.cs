@@ -81,14 +81,20 @@ internal sealed class LeaderWorkItem
         runner.Step(new SupervisorInput.Withdrawn());
     }
 
-    private IObservable<SupervisorInput> Perform(SupervisorEffect effect)
+    private IObservable<SupervisorInput> Perform(SupervisorEffect effect) => effect switch
     {
-        if (effect == SupervisorEffect.Cancel)
-        {
-            run!.Cancel(isStopped ? "it was stopped, or its node stops" : "this node has lost the leader's lease", services.Cancel);
-            return Effects<SupervisorInput>.None;
-        }
+        SupervisorEffect.Start => StartRun(),
+        SupervisorEffect.Cancel => CancelRun(),
+    };
 
+    private IObservable<SupervisorInput> CancelRun()
+    {
+        run!.Cancel(isStopped ? "it was stopped, or its node stops" : "this node has lost the leader's lease", services.Cancel);
+        return Effects<SupervisorInput>.None;
+    }
+
+    private IObservable<SupervisorInput> StartRun()
+    {
         var term = Term.FromFencingToken((long)runner.State.Token);
         var held = new HeldLease(Fence.ForLeader(term), services.GetCluster);
         var lost = leaseLost = new LeaseTokenSource(held);

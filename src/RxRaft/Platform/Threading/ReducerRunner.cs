@@ -25,17 +25,21 @@ internal sealed class ReducerRunner<TState, TInput, TEffect> : IDisposable where
     private List<Action>? deferred;
 
     /// <summary>Creates a runner with the clock and the timers of a loop.</summary>
-    public ReducerRunner(IEventLoop loop, TState start, Func<TInput> createTick, Action<TEffect> execute)
-        : this(loop, () => loop.Time, start, createTick, execute) { }
+    public ReducerRunner(IEventLoop loop, TState start, Func<TInput> createTick, Func<TEffect, Action> interpret)
+        : this(loop, () => loop.Time, start, createTick, interpret) { }
 
     /// <param name="timers">Runs the ticks, and gets the exception of a defect.</param>
     /// <param name="now">The clock.</param>
     /// <param name="start">The first state.</param>
     /// <param name="createTick">Creates the input for a deadline.</param>
-    /// <param name="execute">Carries out one effect. It must not block.</param>
-    public ReducerRunner(IScheduler timers, Func<MonotonicTime> now, TState start, Func<TInput> createTick, Action<TEffect> execute)
+    /// <param name="interpret">
+    /// Returns the action of one effect, which runs at once and must not block. It returns a value so that it can be a switch expression:
+    /// the compiler reports a forgotten effect there, and not in a switch statement.
+    /// </param>
+    public ReducerRunner(IScheduler timers, Func<MonotonicTime> now, TState start, Func<TInput> createTick, Func<TEffect, Action> interpret)
     {
-        (this.timers, this.now, State, this.createTick, this.execute) = (timers, now, start, createTick, execute);
+        (this.timers, this.now, State, this.createTick) = (timers, now, start, createTick);
+        execute = effect => interpret(effect).Invoke();
         inputs
             .Scan(new Decision<TState, TEffect>(start), (last, input) => last.State.Step(input, now()))
             .Subscribe(CarryOut);
@@ -53,7 +57,7 @@ internal sealed class ReducerRunner<TState, TInput, TEffect> : IDisposable where
     /// </param>
     public ReducerRunner(
         IScheduler timers, Func<MonotonicTime> now, TState start, Func<TInput> createTick, Func<TEffect, IObservable<TInput>> perform)
-        : this(timers, now, start, createTick, execute: _ => { }) => execute = effect =>
+        : this(timers, now, start, createTick, interpret: _ => () => { }) => execute = effect =>
     {
         var results = perform(effect);
         Defer(() => results.Subscribe(Step, Halt));

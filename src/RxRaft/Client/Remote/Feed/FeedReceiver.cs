@@ -26,7 +26,7 @@ internal sealed class FeedReceiver(
     public void Start()
     {
         var start = new FeedRoute(Pool.State, sender.MaxFeedSilence, sender.Network.CreateRandomness());
-        route = new(Pool.Loop, start, () => new FeedInput.Tick(source?.LastPartialFrameAt ?? MonotonicTime.Zero), Execute);
+        route = new(Pool.Loop, start, () => new FeedInput.Tick(source?.LastPartialFrameAt ?? MonotonicTime.Zero), Interpret);
         routeChanges.Disposable = Pool.States.Subscribe(state => Step(new FeedInput.RouteChanged(state)));
     }
 
@@ -41,17 +41,13 @@ internal sealed class FeedReceiver(
 
     private void Step(FeedInput input) => route!.Step(input);
 
-    private void Execute(FeedEffect effect)
+    private Action Interpret(FeedEffect effect) => effect switch
     {
-        switch (effect)
-        {
-            case FeedEffect.Subscribe subscribe: Subscribe(subscribe); break;
-            case FeedEffect.Unsubscribe: Unsubscribe(); break;
-            case FeedEffect.Grant(var credit): source!.GrantCredit(requestId, (uint)credit); break;
-            case FeedEffect.Fail(var rejection): Fail(new RaftRequestException(rejection)); break;
-            default: throw Unreachable.Case(effect);
-        }
-    }
+        FeedEffect.Subscribe subscribe => () => Subscribe(subscribe),
+        FeedEffect.Unsubscribe => () => Unsubscribe(),
+        FeedEffect.Grant(var credit) => () => source!.GrantCredit(requestId, (uint)credit),
+        FeedEffect.Fail(var rejection) => () => Fail(new RaftRequestException(rejection)),
+    };
 
     private void Subscribe(FeedEffect.Subscribe next)
     {

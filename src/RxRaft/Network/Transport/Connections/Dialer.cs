@@ -19,7 +19,7 @@ internal sealed class Dialer<T> : IDisposable where T : class, IDisposable
     {
         (this.network, this.loop) = (network, loop);
         var pace = new RedialPace(settings with { SupportsIPv6 = network.SupportsIPv6 }, network.CreateRandomness());
-        dialing = new(loop, new(new(addresses), pace), () => new DialInput.Tick(), Execute);
+        dialing = new(loop, new(new(addresses), pace), () => new DialInput.Tick(), Interpret);
     }
 
     /// <summary>Begins the handshake on a connected socket.</summary>
@@ -47,20 +47,16 @@ internal sealed class Dialer<T> : IDisposable where T : class, IDisposable
         sockets.Clear();
     }
 
-    private void Execute(DialEffect effect)
+    private Action Interpret(DialEffect effect) => effect switch
     {
-        switch (effect)
-        {
-            case DialEffect.Resolve(var name): Resolve(name); break;
-            case DialEffect.Connect(var id): Connect(id); break;
-            case DialEffect.ShakeHands(var id, var isTentative): BeginHandshake(sockets[id], isTentative); break;
-            case DialEffect.Close(var id): Take(id).Dispose(); break;
-            case DialEffect.Deliver(var id): OnConnected(Take(id).Result!); break;
-            case DialEffect.ReportFailure failure: OnFailed(failure); break;
-            case DialEffect.ReportRefusal: OnRefused(); break;
-            default: throw Unreachable.Case(effect);
-        }
-    }
+        DialEffect.Resolve(var name) => () => Resolve(name),
+        DialEffect.Connect(var id) => () => Connect(id),
+        DialEffect.ShakeHands(var id, var isTentative) => () => BeginHandshake(sockets[id], isTentative),
+        DialEffect.Close(var id) => () => Take(id).Dispose(),
+        DialEffect.Deliver(var id) => () => OnConnected(Take(id).Result!),
+        DialEffect.ReportFailure failure => () => OnFailed(failure),
+        DialEffect.ReportRefusal => () => OnRefused(),
+    };
 
     private void Resolve(HostAddress name)
     {

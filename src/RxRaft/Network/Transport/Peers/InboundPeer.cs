@@ -23,7 +23,7 @@ internal sealed class InboundPeer : IDisposable
         StartReaderLoop();
         connection.IsReadToEnd = true;
 
-        link = new(context.Loop, InboundLink.Start(context.LinkOptions, context.Loop.Time), CreateTick, Execute);
+        link = new(context.Loop, InboundLink.Start(context.LinkOptions, context.Loop.Time), CreateTick, Interpret);
         resources = [link, connection, readerLoop, connection.CloseWhenUntrusted()];
     }
 
@@ -53,19 +53,17 @@ internal sealed class InboundPeer : IDisposable
 
     private InboundInput.Tick CreateTick() => new(connection.Traffic);
 
-    private void Execute(InboundEffect effect)
+    private Action Interpret(InboundEffect effect) => effect switch
     {
-        switch (effect)
-        {
-            case InboundEffect.Pong(var isBusy):
-                connection.WriteControl(isBusy ? KeepAlive.BusyPong : KeepAlive.Pong);
-                if (isBusy) context.Monitor.BusyLinks.OnNext(decoder.Sender);
-                break;
-            case InboundEffect.TimeOut(var reason):
-                connection.Close(new ConnectionRejectedException(ConnectionRejectionReason.TimedOut, reason));
-                break;
-            default: throw Unreachable.Case(effect);
-        }
+        InboundEffect.Pong(var isBusy) => () => SendPong(isBusy),
+        InboundEffect.TimeOut(var reason) =>
+            () => connection.Close(new ConnectionRejectedException(ConnectionRejectionReason.TimedOut, reason)),
+    };
+
+    private void SendPong(bool isBusy)
+    {
+        connection.WriteControl(isBusy ? KeepAlive.BusyPong : KeepAlive.Pong);
+        if (isBusy) context.Monitor.BusyLinks.OnNext(decoder.Sender);
     }
 
     /// <summary>The previous loop ends when the work that has stalled it returns.</summary>

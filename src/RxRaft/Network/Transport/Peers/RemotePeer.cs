@@ -23,7 +23,7 @@ internal sealed class RemotePeer : IDisposable
     {
         (this.context, Id, drops) = (context, id, new(id));
         Queue = new(context.Options, context.Monitor);
-        link = new(context.Loop, new(id, context.LinkOptions), () => new LinkInput.Tick(Traffic), Execute);
+        link = new(context.Loop, new(id, context.LinkOptions), () => new LinkInput.Tick(Traffic), Interpret);
         dialer = new(context.Network, context.Loop, context.DialOptions, addresses)
         {
             ShakeHands = ShakeHands,
@@ -84,20 +84,16 @@ internal sealed class RemotePeer : IDisposable
         if (current is not null) Close("The transport was stopped");
     }
 
-    private void Execute(LinkEffect effect)
+    private Action Interpret(LinkEffect effect) => effect switch
     {
-        switch (effect)
-        {
-            case LinkEffect.Dial(var input): dialer.Step(input); break;
-            case LinkEffect.Ping: current!.WriteControl(KeepAlive.Ping); break;
-            case LinkEffect.UseNew: Use(TakeOffered()); break;
-            case LinkEffect.DiscardNew: TakeOffered().Dispose(); break;
-            case LinkEffect.Drain: Queue.Drain(); break;
-            case LinkEffect.Close(var reason): Close(reason); break;
-            case LinkEffect.ReportLoss: context.Monitor.PublishRefusal(Id); break;
-            default: throw Unreachable.Case(effect);
-        }
-    }
+        LinkEffect.Dial(var input) => () => dialer.Step(input),
+        LinkEffect.Ping => () => current!.WriteControl(KeepAlive.Ping),
+        LinkEffect.UseNew => () => Use(TakeOffered()),
+        LinkEffect.DiscardNew => () => TakeOffered().Dispose(),
+        LinkEffect.Drain => () => Queue.Drain(),
+        LinkEffect.Close(var reason) => () => Close(reason),
+        LinkEffect.ReportLoss => () => context.Monitor.PublishRefusal(Id),
+    };
 
     private void ShakeHands(DialedSocket<WelcomedConnection> dialed)
     {

@@ -26,7 +26,7 @@ internal sealed class ConnectionListener : IDisposable
         // All clients of a node may return at once.
         var maxWaiting = (int)Math.Min(int.MaxValue, (long)options.MaxClients + options.MaxConcurrentHandshakes);
         var start = new Admission(options.MaxConcurrentHandshakes, maxWaiting, options.HandshakeTimeout);
-        admission = new(context.Loop, start, () => new AdmissionInput.Tick(), Execute);
+        admission = new(context.Loop, start, () => new AdmissionInput.Tick(), Interpret);
         try
         {
             listener = context.Network.Listen(options.Listen, backlog: Math.Max(128, maxWaiting));
@@ -76,16 +76,12 @@ internal sealed class ConnectionListener : IDisposable
         admission.Step(new AdmissionInput.Left(id));
     }
 
-    private void Execute(AdmissionEffect effect)
+    private Action Interpret(AdmissionEffect effect) => effect switch
     {
-        switch (effect)
-        {
-            case AdmissionEffect.ShakeHands(var id): handshakes[id].Begin(); break;
-            case AdmissionEffect.TimeOut(var id, var detail): Reject(id, ConnectionRejectionReason.TimedOut, detail); break;
-            case AdmissionEffect.Evict(var id, var detail): Reject(id, ConnectionRejectionReason.TooManyHandshakes, detail); break;
-            default: throw Unreachable.Case(effect);
-        }
-    }
+        AdmissionEffect.ShakeHands(var id) => () => handshakes[id].Begin(),
+        AdmissionEffect.TimeOut(var id, var detail) => () => Reject(id, ConnectionRejectionReason.TimedOut, detail),
+        AdmissionEffect.Evict(var id, var detail) => () => Reject(id, ConnectionRejectionReason.TooManyHandshakes, detail),
+    };
 
     private void Reject(long id, ConnectionRejectionReason reason, string detail) =>
         handshakes[id].Abort(new ConnectionRejectedException(reason, detail));
