@@ -55,12 +55,12 @@ internal sealed class SettingsStateMachine(StateCall<SettingsState>? answer = nu
     /// <summary>Puts the name from a client's certificate before what the client says of itself.</summary>
     public static SettingsCommand Sign(ICommand<SettingsState> command, ClientAccess client)
     {
-        return client.Name is null ? (SettingsCommand)command : command switch
+        var unsigned = (SettingsCommand)command;
+        return client.Name is null ? unsigned : unsigned switch
         {
             SettingsCommand.Change change => change with { Author = Prefix(change.Author) },
             SettingsCommand.Undo undo => undo with { Author = Prefix(undo.Author) },
             SettingsCommand.Reject reject => reject with { Report = reject.Report with { Process = Prefix(reject.Report.Process) } },
-            _ => throw Unreachable.Case(command),
         };
 
         string Prefix(string claimed) => $"{client.Name} ({claimed})";

@@ -11,6 +11,16 @@ internal closed record WorkerCommand : ICommand<WorkerTable, WorkerResult>
     public (WorkerTable State, WorkerResult Result) Apply(WorkerTable state, ApplyContext context) =>
         WorkerStateMachine.Instance.ApplyWithinLimits(state, this, context);
 
+    /// <inheritdoc cref="LeaseCommand.IsAllowed"/>
+    public bool IsAllowed(Func<Guid, bool> isOwn) => this switch
+    {
+        Report report => isOwn(report.Lease.Holder),
+        AdvanceJob advance => isOwn(advance.Owner.Holder),
+        EndAttempt end => isOwn(end.Holder),
+        ControlJob or RemoveJob => false,
+        Drain or Review or ReviewJobs => false,
+    };
+
     /// <summary>All that has changed in one process since its last report that was answered.</summary>
     /// <param name="Lease">With a newer one than before, the process keeps its partitions, and gets new tokens for them.</param>
     /// <param name="Sequence">Orders the reports of the process.</param>

@@ -37,16 +37,8 @@ internal sealed class WorkerStateMachine(WorkerLimits limits) : LeaseStateMachin
 
     public override ICommand<WorkerTable, LeaseResult> Wrap(LeaseCommand command) => new WorkerCommand.ForLeases(command);
 
-    public override bool IsAllowed(ICommand<WorkerTable> command, Func<Guid, bool> isOwn) => command switch
-    {
-        WorkerCommand.Report report => isOwn(report.Lease.Holder),
-        WorkerCommand.ForLeases(var inner) => inner.IsAllowed(isOwn),
-        WorkerCommand.AdvanceJob advance => isOwn(advance.Owner.Holder),
-        WorkerCommand.EndAttempt end => isOwn(end.Holder),
-        WorkerCommand.ControlJob or WorkerCommand.RemoveJob => false,
-        WorkerCommand.Drain or WorkerCommand.Review or WorkerCommand.ReviewJobs => false,
-        _ => throw Unreachable.Case(command),
-    };
+    public override bool IsAllowed(ICommand<WorkerTable> command, Func<Guid, bool> isOwn) =>
+        command is WorkerCommand.ForLeases(var inner) ? inner.IsAllowed(isOwn) : ((WorkerCommand)command).IsAllowed(isOwn);
 
     public override IEnumerable<string> DescribeResources(WorkerTable state, LeaseId lease, IEnumerable<LeaseId> claims) =>
         from member in state.Processes.GetValueOrDefault(lease.Holder)?.Members ?? []

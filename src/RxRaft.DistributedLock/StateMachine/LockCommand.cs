@@ -14,6 +14,13 @@ internal closed record LockCommand : ICommand<LockTable, LockResult>
     public (LockTable State, LockResult Result) Apply(LockTable state, ApplyContext context) =>
         LockStateMachine.Instance.ApplyWithinLimit(state, this, context);
 
+    /// <inheritdoc cref="LeaseCommand.IsAllowed"/>
+    public bool IsAllowed(Func<Guid, bool> isOwn) => this switch
+    {
+        Acquire acquire => isOwn(acquire.Key.Holder),
+        Release release => isOwn(release.Key.Holder),
+    };
+
     /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue.</summary>
     /// <param name="Lease">The number of the lease of the key's holder, to which the request is attached.</param>
     [RaftCommand("acquire")]

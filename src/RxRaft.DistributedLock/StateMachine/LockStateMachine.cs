@@ -30,13 +30,8 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : LeaseStateMa
 
     public override ICommand<LockTable, LeaseResult> Wrap(LeaseCommand command) => new LockCommand.ForLeases(command);
 
-    public override bool IsAllowed(ICommand<LockTable> command, Func<Guid, bool> isOwn) => command switch
-    {
-        LockCommand.Acquire acquire => isOwn(acquire.Key.Holder),
-        LockCommand.Release release => isOwn(release.Key.Holder),
-        LockCommand.ForLeases(var inner) => inner.IsAllowed(isOwn),
-        _ => throw new ArgumentOutOfRangeException(nameof(command)),
-    };
+    public override bool IsAllowed(ICommand<LockTable> command, Func<Guid, bool> isOwn) =>
+        command is LockCommand.ForLeases(var inner) ? inner.IsAllowed(isOwn) : ((LockCommand)command).IsAllowed(isOwn);
 
     public override IEnumerable<string> DescribeResources(LockTable state, LeaseId lease, IEnumerable<LeaseId> claims) =>
         claims.Select(claim => state.Requests[claim]).Where(request => request.Token > 0).Select(request => request.Target.GetQueueName());
@@ -58,7 +53,6 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : LeaseStateMa
         {
             LockCommand.Acquire acquire => Acquire(Advance(state, context), acquire, context),
             LockCommand.Release release => Release(Advance(state, context), release, context),
-            _ => throw new ArgumentOutOfRangeException(nameof(command)),
         };
 
     public override IEnumerable<StateTable> Describe(LockTable state, DateTimeOffset now) =>

@@ -84,7 +84,6 @@ internal sealed class OrleansStateMachine() : RaftStateMachine<OrleansState>(Jso
         WriteGrain(var key, var data, var expected) => (state.Grains.Find(key).Case as GrainRow)?.ETag == expected
             ? state with { Grains = data is null ? state.Grains.Remove(key) : state.Grains.AddOrUpdate(key, new GrainRow(data, eTag)) }
             : null,
-        _ => throw new ArgumentException($"{command.GetType().Name} is not a known command", nameof(command)),
     };
 
     private static OrleansState? ChangeTable(OrleansState state, string clusterId, Func<SiloTable, SiloTable?> change) =>
