@@ -27,6 +27,10 @@ internal static class CommandText
         }
     }
 
+    /// <summary>Returns the beginning of a sentence, with the stored name of a command if it is known.</summary>
+    public static string Describe(LogIndex index, Payload.Command? command) =>
+        command is null ? $"The command at {index}" : $"The command at {index} ({GetName(command.Bytes)})";
+
     /// <summary>Returns the bytes of a command if they are text, otherwise its own <c>ToString</c>, or hexadecimal digits.</summary>
     /// <remarks>Only for the messages of simulations and other tests, which a developer reads.</remarks>
     public static string FormatContent<TCommand>(ISerializer<TCommand> serializer, ReadOnlyMemory<byte> bytes) => ToOneLine(

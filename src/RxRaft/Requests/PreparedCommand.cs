@@ -35,9 +35,15 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         IStateMachine<TState> stateMachine, ICommand<TState> command, RequestQueue queue, ReadOnlyMemory<byte> source = default)
     {
         var bytes = Serialize(stateMachine.CommandSerializer, command, queue, source);
+        return FromBytes(stateMachine, command, bytes) with { IsEssential = stateMachine.IsEssential(command) };
+    }
+
+    /// <summary>Adds its levels to a command that is already serialized.</summary>
+    public static PreparedCommand FromBytes<TState>(
+        IStateMachine<TState> stateMachine, ICommand<TState> command, ReadOnlyMemory<byte> bytes)
+    {
         var levels = GetLevels(stateMachine, command, bytes.Span);
-        var isEssential = stateMachine.IsEssential(command);
-        return new(bytes, levels.Needed) { Added = levels.Added, Removed = levels.Removed, IsEssential = isEssential };
+        return new(bytes, levels.Needed) { Added = levels.Added, Removed = levels.Removed };
     }
 
     /// <summary>Returns the levels of a command, as the program that has created or read it declares them.</summary>
@@ -56,8 +62,13 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     public PreparedCommand AllowLevel1<T>(ISerializer<T> serializer, NodeState state)
     {
         if (!IsAtLevel1(state)) return this;
-        if (serializer.IsTooDeepForLevel1(Bytes)) return this with { Level1Bytes = [] };
 
+        return serializer.IsTooDeepForLevel1(Bytes) ? this with { Level1Bytes = [] } : AddPlainForm(serializer);
+    }
+
+    /// <summary>Adds <see cref="Level1Bytes"/> if they differ from <see cref="Bytes"/>.</summary>
+    public PreparedCommand AddPlainForm<T>(ISerializer<T> serializer)
+    {
         var plain = serializer.ToPlain(Bytes);
         return plain.Equals(Bytes) ? this : this with { Level1Bytes = plain.ToArray() };
     }

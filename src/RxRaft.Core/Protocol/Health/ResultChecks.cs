@@ -87,10 +87,6 @@ internal static class ResultChecks
     public static Payload.Command? FindCommand(NodeState state, LogIndex index) =>
         index > state.Log.Base.Index && index <= state.Log.LastIndex ? state.Log[index].Payload as Payload.Command : null;
 
-    /// <summary>Returns the beginning of a sentence, with the stored name of a command.</summary>
-    public static string DescribeCommand(NodeState state, LogIndex index) =>
-        $"The command at {index}" + (FindCommand(state, index) is { } command ? $" ({CommandText.GetName(command.Bytes)})" : "");
-
     private static NodeState CompareBuilds(NodeState state)
     {
         var own = state.Identity.Info.Build;
@@ -193,7 +189,8 @@ internal static class ResultChecks
         if (different.IsEmpty) return state.ToTransition();
 
         var builds = $"{DescribeBuild(state, state.Self)} and {DescribeBuild(state, other.Voter)}";
-        var description = $"{DescribeCommand(state, different.Head)} has different results at {builds}";
+        var command = CommandText.Describe(different.Head, FindCommand(state, different.Head));
+        var description = $"{command} has different results at {builds}";
         return StateChecks.OnDifferentResults(state, new(description, different.Last));
     }
 

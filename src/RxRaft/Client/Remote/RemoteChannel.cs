@@ -28,14 +28,8 @@ internal sealed class RemoteChannel<TState>(RequestSender sender, IStateMachine<
     public PreparedCommand Prepare(ICommand<TState> command, CommandKey? idempotencyKey, bool isCallerEssential)
     {
         var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
-        var plain = stateMachine.CommandSerializer.ToPlain(bytes.Memory);
-        var levels = PreparedCommand.GetLevels(stateMachine, command, bytes.Span);
-        return new(bytes.Memory, levels.Needed)
-        {
-            Added = levels.Added,
-            Level1Bytes = plain.Equals(bytes.Memory) ? null : plain.ToArray(),
-            Key = idempotencyKey is null ? null : idempotencyKey with { CallStart = Now },
-        };
+        var prepared = PreparedCommand.FromBytes(stateMachine, command, bytes.Memory).AddPlainForm(stateMachine.CommandSerializer);
+        return idempotencyKey is null ? prepared : prepared with { Key = idempotencyKey with { CallStart = Now } };
     }
 
     public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, Deadline deadline, CancellationToken cancellationToken)

@@ -152,7 +152,7 @@ internal sealed class NodeRuntime : IDisposable
     private void StoreLastDigest()
     {
         var state = View.State;
-        var stored = LogIndex.Max(state.Snapshot.LastIncluded.Index, state.Identity.Stored.ReplayDigest?.LastApplied.Index ?? default);
+        var stored = LastDigestFormat.GetLastCovered(state.Snapshot, state.Identity.Stored.ReplayDigest);
         if (StateChecks.IsInDoubt(state) || surveyor?.ComputeLast(stored) is not { } digest) return;
 
         Options.Storage.WriteDigests(offset: 0, LastDigestFormat.Encode(digest, state.Identity.Info.StartId));

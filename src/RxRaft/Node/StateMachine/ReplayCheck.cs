@@ -114,7 +114,7 @@ internal sealed class ReplayCheck(
     private string Describe(LogIndex index, uint earlierBuild)
     {
         var command = (Payload.Command)batch[(int)(index.Value - batch[0].Index.Value)].Payload;
-        return TextFormat.Invariant($"The command at {index} ({CommandText.GetName(command.Bytes)}) has another result ")
+        return $"{CommandText.Describe(index, command)} has another result "
             + TextFormat.Invariant($"with this build ({build:x8}) than with the build {earlierBuild:x8} before the restart");
     }
 }

@@ -31,11 +31,15 @@ internal static class LastDigestFormat
 
         var area = new byte[AreaBytes];
         read(0, area);
-        var known = LogIndex.Max(state.Log.Snapshot.LastIncluded.Index, metadata.ReplayDigest?.LastApplied.Index ?? LogIndex.Zero);
+        var known = GetLastCovered(state.Log.Snapshot, metadata.ReplayDigest);
         return Decode(area, metadata.Info.StartId) is { } digest && digest.LastApplied.Index > known
             ? state with { Metadata = metadata with { ReplayDigest = digest } }
             : state;
     }
+
+    /// <summary>Returns the last index that a snapshot or the digest in the log covers. Only a later digest adds anything.</summary>
+    public static LogIndex GetLastCovered(Snapshot snapshot, StateDigest? inLog) =>
+        LogIndex.Max(snapshot.LastIncluded.Index, inLog?.LastApplied.Index ?? LogIndex.Zero);
 
     private static StateDigest? Decode(ReadOnlySpan<byte> area, ulong startId)
     {
