@@ -16,7 +16,7 @@ namespace RxRaft.Testing;
 [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2080", Justification = Trimming.NotWhenTrimmed)]
-internal class ReversedTrieNode : InterfaceProxy
+internal class ReversedTrieNode : DispatchProxy
 {
     private Type nodeType = null!;
     private HashOrder order;
@@ -27,14 +27,14 @@ internal class ReversedTrieNode : InterfaceProxy
 
     private static ReversedTrieNode Wrap(Type nodeType, object inner, HashOrder order)
     {
-        var proxy = Create<ReversedTrieNode>(nodeType);
+        var proxy = (ReversedTrieNode)Create(nodeType, typeof(ReversedTrieNode));
         (proxy.nodeType, proxy.Inner, proxy.order) = (nodeType, inner, order);
         return proxy;
     }
 
-    protected override object? Invoke(MethodInfo method, object?[] arguments)
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
-        var result = method.Invoke(Inner, BindingFlags.DoNotWrapExceptions, null, arguments, null);
+        var result = targetMethod!.Invoke(Inner, BindingFlags.DoNotWrapExceptions, null, args, null);
         if (result is IEnumerator && (order == HashOrder.Reversed || !IsCalledByComparison()))
             return typeof(ReversedTrieNode).GetMethod(nameof(Reverse), BindingFlags.Static | BindingFlags.NonPublic)!
                 .MakeGenericMethod(nodeType.GetInterface(typeof(IEnumerable<>).Name)!.GenericTypeArguments).Invoke(null, [Inner]);
