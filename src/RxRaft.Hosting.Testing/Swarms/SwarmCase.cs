@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using LanguageExt;
 
 namespace RxRaft.Testing;
 
@@ -36,37 +35,9 @@ internal sealed record SwarmCase(ulong Seed, Action<Swarm> Configure)
 
     private string Explain(RunOutcome original, SwarmFailure failure)
     {
-        var heading = $"Seed {Seed} breaks \"{failure.Rule}\".";
         var search = this with { SoughtRule = failure.Rule };
-        if (search.Reproduce() is not { } repeated || repeated.Trace.Find(failure.Rule)!.At != failure.At)
-            return $"{heading} A repetition went differently, so the trace is not shortened. Create all fakes within the function that "
-                + $"configures the swarm, and use no real clock and no unseeded random numbers.\n{original.Trace.Describe(failure.Rule)}";
-
-        var smallest = search.Shrink(repeated);
-        var cause = smallest.Begun.Count switch
-        {
-            0 => "The rule breaks even without faults",
-            1 => $"1 of its {original.Plan.Count} faults is enough",
-            var count => $"{count} of its {original.Plan.Count} faults are enough",
-        };
-        return $"{heading} {cause}:\n{smallest.Trace.Describe(failure.Rule)}";
-    }
-
-    /// <summary>Removes faults until each remaining one is needed. Many failures need none, so that is tried first.</summary>
-    private RunOutcome Shrink(RunOutcome failing)
-    {
-        var all = failing.Plan.ToArray();
-        var begun = Array.FindAll(all, planned => failing.Begun.Any(other => other.Number == planned.Number));
-        if (begun is not [] && Test([]).IsNone) DeltaDebugging.Minimize(begun, Test);
-        return failing;
-
-        Option<PlannedFault[]> Test(PlannedFault[] kept)
-        {
-            if (Omit(all.Except(kept)).Reproduce() is not { } outcome) return Option<PlannedFault[]>.None;
-
-            failing = outcome;
-            return kept;
-        }
+        var shrinker = new Shrinker(kept => search.Omit(original.Plan.Except(kept)).Reproduce());
+        return shrinker.Shrink(Seed, original, failure.Rule).Explanation;
     }
 
     /// <returns>Null if the sought rule holds.</returns>

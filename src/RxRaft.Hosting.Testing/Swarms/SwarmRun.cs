@@ -138,9 +138,8 @@ internal sealed class SwarmRun : IFaultRun, IDisposable
         foreach (var site in sites) site.Dispose();
     }
 
-    /// <summary>All halts share one rule name, because another node may halt when faults are left out.</summary>
     private static string GetRule(PropertyViolationException violation) =>
-        violation is { InnerException: not null, Property: not VirtualProcess.ServiceHealth } ? "no node halts" : violation.Property;
+        violation is { InnerException: not null, Property: not VirtualProcess.ServiceHealth } ? Shrinker.HaltRule : violation.Property;
 
     /// <summary>Call it late, because a selection may depend on what happens to the processes.</summary>
     /// <returns>The text of the error; null if each source of requests has a process.</returns>

@@ -9,6 +9,9 @@ namespace RxRaft.Testing;
 /// </remarks>
 internal sealed class ClusterProperties(IClusterView cluster)
 {
+    /// <summary>The end of the name of the property that a node violates when it halts.</summary>
+    public const string OwnInvariant = "own invariant";
+
     private Map<Ascending<Term>, Term, NodeId> leaders;
     private Term lastTakeover;          // the latest term whose leader has stopped waiting for old leases, or never had to
     private Term lastCommitTerm;        // the latest term whose leader has committed entries
@@ -58,7 +61,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
                 break;
 
             case SimulationEvent.Halted { At: var at, Node: var node, Cause: not ContractMismatchException and var cause }:
-                Record(new($"Node {node}'s own invariant", cause.Message, at, cluster.Seed, cause));
+                Record(new($"Node {node}'s {OwnInvariant}", cause.Message, at, cluster.Seed, cause));
                 break;
         }
     }

@@ -30,10 +30,6 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
     public ulong GetStartId(PersistentState recovered) => FindPredictedStartId(recovered)
         ?? Randomness.Combine(Randomness.For(options.Seed, id).State, StorageReplacements, recovered.Metadata?.Info.StartCount ?? 0);
 
-    /// <summary>Returns the id by which the peers know the first start after <see cref="AddBootstrap"/>; null for other starts.</summary>
-    public static ulong? FindPredictedStartId(PersistentState recovered) =>
-        recovered.Metadata?.Info is { StartCount: 0 } predicted ? predicted.StartId : null;
-
     /// <summary>Makes a state that of a first member after the bootstrap, if the cluster begins with one.</summary>
     public PersistentState AddBootstrap(PersistentState state)
     {
@@ -51,6 +47,10 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
             Metadata = new(members[id] with { StartCount = 0 }, members.Remove(id), PromisedTimeout: TimeSpan.Zero, first),
         };
     }
+
+    /// <summary>Returns the id by which the peers know the first start after <see cref="AddBootstrap"/>; null for other starts.</summary>
+    private static ulong? FindPredictedStartId(PersistentState recovered) =>
+        recovered.Metadata?.Info is { StartCount: 0 } predicted ? predicted.StartId : null;
 
     private NodeInfo PredictFirstStart()
     {

@@ -55,11 +55,12 @@ public sealed record SimulationFailure
         _ => new(failure.GetType().Name, $"{failure}"),
     };
 
-    /// <summary>Creates the failure for a violated property. For an invariant of a node, the kind is its message without digits.</summary>
+    /// <summary>Creates the failure for a violated property. If it has a cause, the kind is the innermost message without digits.</summary>
+    /// <remarks>The outer messages name the node and its input, which change when faults are left out.</remarks>
     internal static SimulationFailure FromException(PropertyViolationException violation) =>
         new(violation.Property, violation.Message)
         {
-            Kind = violation.InnerException is { } cause
+            Kind = violation.InnerException?.GetBaseException() is { } cause
                 ? string.Concat($"{cause.GetType().Name}: {cause.Message}".Where(character => !char.IsAsciiDigit(character)))
                 : violation.Property,
         };

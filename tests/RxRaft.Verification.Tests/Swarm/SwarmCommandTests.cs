@@ -102,14 +102,14 @@ public sealed class SwarmCommandTests
     }
 
     [Fact]
-    public void Shrunk_failure_is_printed_as_transcript_and_diagram()
+    public void Shrunk_failure_is_printed_with_the_transcript_of_the_smallest_run()
     {
-        var (exitCode, output) = Run(new SwarmOptions { Seed = 1, Shrink = true }, Defects.ReplyBeforePersisting);
+        var (exitCode, output) = Run(new SwarmOptions { Seed = 1, Shrink = true, ShowTranscript = true }, Defects.ReplyBeforePersisting);
 
         Assert.Equal(1, exitCode);
-        Assert.Matches(@"\nShrunk from \d+ to \d+ events in \d+ attempts\. Durable before sent violated at ", output);
-        Assert.Matches(@"\n```mermaid\nsequenceDiagram\n    participant S\d\n", output);
-        Assert.Matches(@"\n    S\d->>S\d: \d+\.\d{3} ms PreVote T", output);
+        Assert.Matches(@"\n +\d+\.\d{3} ms  S\d -> S\d  PreVote T", output);
+        Assert.Contains(
+            "\nSeed 1 breaks \"Durable before sent\". The rule breaks even without faults:\n", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class SwarmCommandTests
         var (exitCode, output) = Run(new SwarmOptions { Seed = seed, Shrink = true }, Defects.NeverDecreaseNextIndex);
 
         Assert.Equal(1, exitCode);
-        Assert.Matches(@"\nFAILED, Liveness: no .*\nShrunk from \d+ to \d+ events in \d+ attempts\. no .* after the schedule", output);
+        Assert.Matches(@"\nFAILED, Liveness: no .*\nSeed \d+ breaks ""Liveness""\. \d of its \d+ faults (is|are) enough:\n", output);
     }
 
     [Fact]

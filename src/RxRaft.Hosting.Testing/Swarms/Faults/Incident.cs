@@ -80,7 +80,7 @@ public sealed class Incident
     }
 
     /// <summary>Returns a text such as <c>pause at client 2</c>.</summary>
-    public override string ToString() => Target is null ? Fault.Name : $"{Fault} at {Target}";
+    public override string ToString() => Target is null || Fault.Targets is null ? Fault.Name : $"{Fault} at {Target}";
 
     internal bool Affects(SwarmProcess process) => IsActive && (Target == process || Bystander == process);
 

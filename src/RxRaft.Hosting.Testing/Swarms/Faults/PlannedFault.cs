@@ -3,7 +3,7 @@ using RxRaft.Protocol;
 namespace RxRaft.Testing;
 
 /// <summary>A fault that a seed has chosen. Its process is chosen when it begins, because the leader is not known before.</summary>
-/// <param name="At">The time since the start of the main phase.</param>
+/// <param name="At">The time since the start of the main phase. Without hosts, its <see cref="FaultStep"/> gives the time.</param>
 /// <param name="Duration">Null if it lasts until it is healed.</param>
 internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration, ulong Seed)
 {
@@ -29,7 +29,7 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
     ];
 
     /// <summary>Its position in the whole plan.</summary>
-    public int Number { get; private init; }
+    public int Number { get; init; }
 
     /// <summary>Its time has a meaning only in the phases <c>Main</c> and <c>Repeated</c>.</summary>
     public FaultPhase Phase { get; private init; }

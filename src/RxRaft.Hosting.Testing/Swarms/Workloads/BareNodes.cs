@@ -15,7 +15,7 @@ internal sealed class BareNodes : Fleet
     public BareNodes(SimulatedCluster cluster, SeededRandom random)
     {
         (Cluster, this.random) = (cluster, random);
-        Trace = new(() => cluster.Now, log: null);
+        Trace = new(() => cluster.ProtocolTime, log: null);
 
         // With the slower disks, two writes no longer fit into an election timeout.
         double[] latencies = [0.2, 0.4, 0.7, 1, 1.5];

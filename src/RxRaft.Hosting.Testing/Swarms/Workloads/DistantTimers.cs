@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>Takes the simulation of a workload to timers that are beyond its few seconds, and injects faults while they fire.</summary>
-internal sealed class DistantTimers<TState>(SimulatedCluster cluster, WorkloadClients<TState> clients, SwarmPlan plan, SeededRandom random)
+internal sealed class DistantTimers<TState>(SimulatedCluster cluster, WorkloadClients<TState> clients, SwarmPlan plan, FaultInjector faults)
 {
     /// <summary>Enough for a chain of deadlines, although the clients start new chains after each skip.</summary>
     private const int MaxSkips = 5;
@@ -26,8 +26,7 @@ internal sealed class DistantTimers<TState>(SimulatedCluster cluster, WorkloadCl
 
         for (var count = 0; count < MaxSkips && TrySkip(); count++)
         {
-            var faults = new FaultInjector(cluster, random, plan.Kinds.Intersect(SimpleFaults));
-            faults.Inject(StepsPerSkip);
+            faults.Inject(StepsPerSkip, plan.Kinds.Intersect(SimpleFaults));
             faults.StopFaults();
         }
     }

@@ -16,8 +16,14 @@ internal sealed class HastyOperator(IFaultRun run, SeededRandom random, bool may
 
     private SimulatedCluster Cluster => run.Fleet.Cluster;
 
-    public void Transfer(Incident incident) =>
-        _ = run.Fleet.Leader?.RunningNode!.Operators.TryTransferLeadership(incident.ChooseMember().Node);
+    public void Transfer(Incident incident)
+    {
+        if (run.Fleet.Leader is not { } leader) return;
+
+        var successor = incident.ChooseMember();
+        incident.Detail = $"from {leader} to {successor}";
+        _ = leader.RunningNode!.Operators.TryTransferLeadership(successor.Node);
+    }
 
     public void ChangeMembers(Incident incident)
     {
@@ -26,14 +32,29 @@ internal sealed class HastyOperator(IFaultRun run, SeededRandom random, bool may
         var (node, requests) = (incident.ChooseMember().Node, Cluster[leader].Operators);
         var configuration = Cluster.GetState(leader).Configuration;
         var voters = Cluster.Nodes.Where(configuration.IsVoter).ToList();
-        _ = random.NextInt(4) switch
+        switch (incident.Random.NextInt(4))
         {
-            0 => requests.TryAddMember(node),
-            1 when voters.Count > 3 => requests.TryRemoveMember(incident.Choose<NodeId>(voters)),
-            2 => requests.TryChangeMembership(ChooseVoters(incident)),
-            _ when mayLoseDisks && voters.Count <= 3 && configuration.IsVoter(node) => null,
-            _ => requests.TryChangeMembership(new MembershipChange.AddLearner(node)),
-        };
+            case 0:
+                incident.Detail = $"{leader} is to add {node}";
+                _ = requests.TryAddMember(node);
+                break;
+            case 1 when voters.Count > 3:
+                var voter = incident.Choose<NodeId>(voters);
+                incident.Detail = $"{leader} is to remove {voter}";
+                _ = requests.TryRemoveMember(voter);
+                break;
+            case 2:
+                var newVoters = ChooseVoters(incident);
+                incident.Detail = $"{leader} is to make {string.Join(", ", newVoters)} the voters";
+                _ = requests.TryChangeMembership(new MembershipChange.Replace(NodeSet.From(newVoters), []));
+                break;
+            default:
+                if (mayLoseDisks && voters.Count <= 3 && configuration.IsVoter(node)) return;
+
+                incident.Detail = $"{leader} is to make {node} a learner";
+                _ = requests.TryChangeMembership(new MembershipChange.AddLearner(node));
+                break;
+        }
     }
 
     public void Upgrade(Incident incident) => FeatureUpgrade?.Continue();
@@ -72,10 +93,10 @@ internal sealed class HastyOperator(IFaultRun run, SeededRandom random, bool may
     }
 
     /// <summary>Chooses at least three, if there are so many nodes. Often several voters change at once.</summary>
-    private MembershipChange.Replace ChooseVoters(Incident incident)
+    private SortedSet<NodeId> ChooseVoters(Incident incident)
     {
-        var voters = NodeSet.From(Cluster.Nodes.Where(_ => random.NextBool(0.6)).ToList());
-        while (voters.Count < Math.Min(3, Cluster.Nodes.Count)) voters = voters.TryAdd(incident.Choose(Cluster.Nodes));
-        return new MembershipChange.Replace(voters, []);
+        SortedSet<NodeId> voters = [.. Cluster.Nodes.Where(_ => incident.Random.NextBool(0.6))];
+        while (voters.Count < Math.Min(3, Cluster.Nodes.Count)) voters.Add(incident.Choose(Cluster.Nodes));
+        return voters;
     }
 }

@@ -11,6 +11,7 @@ internal static class WorkloadRun
             cluster = created;
             if (log is not null) Transcript.Describe(created).Subscribe(log);
         });
+        var file = result.FailureFile.Match(path => $"\nThe playground opens {path}", "");
         return new(Explain, RepeatWithout)
         {
             Failures = result.Failure is { } found ? [Convert(found)] : [],
@@ -22,19 +23,21 @@ internal static class WorkloadRun
         SwarmResult RepeatWithout(IReadOnlyList<string> names) =>
             Run(test with { AllowedFaults = [.. test.AllowedFaults.Where(fault => !names.Contains(fault.Name))] }, seed, log: null);
 
-        SwarmFailure Convert(SimulationFailure failure)
-        {
-            var kind = failure.Property == SimulationFailure.Liveness ? RuleKind.Liveness : RuleKind.Safety;
-            var file = result.FailureFile.Match(path => $"\nThe playground opens {path}", "");
-            return new() { Kind = kind, Rule = failure.Property, At = result.VirtualTime, Detail = failure.Detail + file };
-        }
+        SwarmFailure Convert(SimulationFailure failure) =>
+            new() { Kind = GetRuleKind(failure), Rule = GetRule(failure), At = result.VirtualTime, Detail = failure.Detail + file };
 
         string Explain(SwarmFailure failure)
         {
-            var trace = test.Shrink(seed).Match(
-                shrunk => string.Join('\n', ["These events are enough:", .. shrunk.Transcript]),
-                () => $"The simulation had {result.Description}");
-            return $"Seed {seed} breaks \"{failure.Rule}\": {failure.Detail}\n{trace}";
+            var setting = $"The simulation had {result.Description}";
+            return test.Shrink(seed) is { } shrunk && shrunk.Smallest.Trace.Find(failure.Rule) is not null
+                ? $"{shrunk.Explanation}\n{setting}{file}"
+                : $"Seed {seed} breaks \"{failure.Rule}\", but a repetition went differently: {failure.Detail}\n{setting}";
         }
     }
+
+    public static string GetRule(SimulationFailure failure) =>
+        failure.Property.EndsWith(ClusterProperties.OwnInvariant, StringComparison.Ordinal) ? Shrinker.HaltRule : failure.Property;
+
+    public static RuleKind GetRuleKind(SimulationFailure failure) =>
+        failure.Property == SimulationFailure.Liveness ? RuleKind.Liveness : RuleKind.Safety;
 }

@@ -33,6 +33,11 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
     /// <summary>The faults from which a seed chooses.</summary>
     public IReadOnlyList<Fault> AllowedFaults { get; init; } = Faults.OfWorkloads;
 
+    private Predicate<PlannedFault> IsKept { get; init; } = _ => true;
+
+    /// <summary>Returns a swarm that injects only some faults of a plan. They keep their steps, and their random numbers.</summary>
+    public WorkloadSwarm<TState> KeepOnly(IReadOnlyList<PlannedFault> faults) => this with { IsKept = faults.Contains };
+
     /// <summary>Executes the simulation of a seed. The result is the same in every process.</summary>
     /// <param name="seed">The seed; any number.</param>
     /// <param name="onCreated">Receives the cluster before it starts, for example to subscribe to its events.</param>
@@ -43,7 +48,45 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
     }
 
     /// <summary>Executes the simulation of a seed with a changed plan.</summary>
-    internal SimulationResult Run(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated = null)
+    internal SimulationResult Run(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated = null) =>
+        Simulate(seed, plan, onCreated).Result;
+
+    /// <summary>Finds the faults that the failure of a seed needs. The settings of its cluster and its clients stay the same.</summary>
+    /// <returns>Null if the simulation passes.</returns>
+    public ShrinkResult? Shrink(ulong seed)
+    {
+        var plan = CreatePlan(seed);
+        var original = Simulate(seed, plan, onCreated: null);
+        if (original.Result.Failure is not { } failure) return null;
+
+        var rule = WorkloadRun.GetRule(failure);
+        return new Shrinker(Reproduce).Shrink(seed, original.Outcome, rule);
+
+        RunOutcome? Reproduce(IReadOnlyList<PlannedFault> kept)
+        {
+            var (result, outcome) = KeepOnly(kept).Simulate(seed, plan, onCreated: null);
+            return outcome.Trace.Find(rule) is not null && result.Failure!.Kind == failure.Kind ? outcome : null;
+        }
+    }
+
+    /// <summary>Some plans give nodes a tiny limit for commands. It is dropped if such a leader could not serve this workload.</summary>
+    public SwarmPlan CreatePlan(ulong seed)
+    {
+        var (plan, random) = (SwarmPlan.FromSeed(seed), new SeededRandom(seed));
+        plan = plan with { Kinds = plan.Kinds.Intersect(AllowedFaults) };
+        var limit = plan.Options.Configuration.MemberSet.TryAddRange(plan.Options.NewMembers).AsEnumerable()
+            .Min(node => plan.Options.CustomizeProtocol(node, plan.Options.Protocol).Limits.MaxCommandBytes);
+        var samples = Enumerable.Range(1, 100).Select(n => Definition.GenerateCommand(random, n, Definition.StateMachine.InitialState));
+        return limit == plan.Options.Protocol.Limits.MaxCommandBytes || (samples.Any(IsServed) && Definition.FinalCommands.All(IsServed))
+            ? plan
+            : plan with { Options = plan.Options with { CustomizeProtocol = (_, settings) => settings } };
+
+        bool IsServed(ICommand<TState> command) =>
+            Definition.QueryFor(command) is not null
+            || Definition.StateMachine.CommandSerializer.ToBytes(command).Length <= limit;
+    }
+
+    private (SimulationResult Result, RunOutcome Outcome) Simulate(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated)
     {
         var commandCheck = new AppliedCommandCheck<TState>(Definition.StateMachine);
         var stateMachine = new UnreliableStateMachine<TState>(
@@ -62,8 +105,11 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
         var mayLoseMembers = plan.Kinds.Has(Faults.MemberChange) || plan.Kinds.LosesDisks;
         var faultInjector = new FaultInjector(cluster.Cluster, random, plan.Kinds)
         {
-            Upgrade = plan.Kinds.Has(Faults.Upgrade) ? new FeatureUpgrade(cluster.Cluster, versions, mayLoseMembers, random) : null,
+            IsKept = IsKept,
+            Upgrade = plan.Kinds.Has(Faults.Upgrade) ? new(cluster.Cluster, versions, mayLoseMembers, random.Fork()) : null,
         };
+        var trace = faultInjector.Fleet.Trace;
+        cluster.Cluster.Events.Subscribe(happened => AddToTrace(trace, happened));
         var workload = new WorkloadClients<TState>(cluster, Definition, random)
         {
             CommandCheck = commandCheck,
@@ -74,54 +120,20 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
 
         // Progress also ends when the clients have crashed, or when nodes have found a wrong state. That cause is then the failure.
         if (failure.Exists(found => found.Property == SimulationFailure.Liveness)) failure = workload.Crash | alarmCheck.Failure | failure;
-        return new(seed, plan.ToString(), cluster.Cluster.ProtocolTime,
-            failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure | feedCheck.Failure
-            | preferenceCheck.Failure);
+        failure = failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure | feedCheck.Failure
+            | preferenceCheck.Failure;
+        failure.IfSome(found => trace.Fail(WorkloadRun.GetRuleKind(found), WorkloadRun.GetRule(found), found.Detail));
+
+        var duration = cluster.Cluster.ProtocolTime;
+        var outcome = new RunOutcome(trace, faultInjector.Plan, faultInjector.Begun, duration, cluster.Cluster.EffectCount, Work: []);
+        return (new(seed, plan.ToString(), duration, failure), outcome);
     }
 
-    /// <summary>Reduces a failing simulation to a short schedule of events that fails in the same way.</summary>
-    /// <param name="seed">The seed of the simulation.</param>
-    /// <returns>The short schedule; none if the simulation passes, or if its recorded events do not reproduce the failure.</returns>
-    public Option<ShrinkResult> Shrink(ulong seed)
+    private static void AddToTrace(RunTrace trace, SimulationEvent happened)
     {
-        var recorder = new RunRecorder();
-        var recordedTest = this with
-        {
-            AlgorithmFactory = () => recorder.WrapAlgorithm(AlgorithmFactory()),
-            FailureDirectory = null,
-        };
-        return recordedTest.Run(seed, cluster => recorder.Attach(cluster)).Failure is not { } failure ? default
-            : new Shrinker(AlgorithmFactory) { FinalCheck = CreateRunCheck(failure.Property, seed) }.Shrink(recorder.RecordedRun);
-    }
-
-    /// <summary>Creates the check that decides whether a part of a simulation fails in the same way as the whole.</summary>
-    /// <param name="property">The <see cref="SimulationFailure.Property"/> that did not hold.</param>
-    /// <param name="seed">The seed of the simulation.</param>
-    internal RunCheck CreateRunCheck(string property, ulong seed) => property switch
-    {
-        SimulationFailure.Liveness => RunCheck.ForLiveness(SwarmPlan.FromSeed(seed).RecoveryTimeout),
-        SimulationFailure.Linearizability => RunCheck.ForLinearizability(Definition with
-        {
-            StateMachine = new ProgramVersions<TState>(Definition.StateMachine).New,     // it has all levels
-        }),
-        _ => RunCheck.PropertiesOnly,
-    };
-
-    /// <summary>Some plans give nodes a tiny limit for commands. It is dropped if such a leader could not serve this workload.</summary>
-    public SwarmPlan CreatePlan(ulong seed)
-    {
-        var (plan, random) = (SwarmPlan.FromSeed(seed), new SeededRandom(seed));
-        plan = plan with { Kinds = plan.Kinds.Intersect(AllowedFaults) };
-        var limit = plan.Options.Configuration.MemberSet.TryAddRange(plan.Options.NewMembers).AsEnumerable()
-            .Min(node => plan.Options.CustomizeProtocol(node, plan.Options.Protocol).Limits.MaxCommandBytes);
-        var samples = Enumerable.Range(1, 100).Select(n => Definition.GenerateCommand(random, n, Definition.StateMachine.InitialState));
-        return limit == plan.Options.Protocol.Limits.MaxCommandBytes || (samples.Any(IsServed) && Definition.FinalCommands.All(IsServed))
-            ? plan
-            : plan with { Options = plan.Options with { CustomizeProtocol = (_, settings) => settings } };
-
-        bool IsServed(ICommand<TState> command) =>
-            Definition.QueryFor(command) is not null
-            || Definition.StateMachine.CommandSerializer.ToBytes(command).Length <= limit;
+        if (happened is SimulationEvent.Crashed crash) trace.AddDetail($"{crash.Node} crashes");
+        if (happened is SimulationEvent.Stepped { StateBefore.Role: not Role.Leader, Transition.State: { Role: Role.Leader } leader })
+            trace.AddDetail($"{leader.Self} becomes the leader of {leader.CurrentTerm}");
     }
 
     /// <summary>Repeats a failed simulation with a journal. If no file results, the failure says why: it must not get lost.</summary>
@@ -180,7 +192,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
             if (plan.SerializerLossProbability == 0 && faultInjector.Upgrade is { } upgrade)        // otherwise dry runs may have failed
                 cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level");
             cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, snapshotLimit, "repair of the damaged snapshot");
-            new DistantTimers<TState>(cluster.Cluster, workload, plan, new SeededRandom(cluster.Cluster.Seed ^ 0x71AE).Fork()).Reach();
+            new DistantTimers<TState>(cluster.Cluster, workload, plan, faultInjector).Reach();
             FinalChecks.RequireRecovery(plan.RecoveryTimeout, cluster, workload);
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
             if (plan.PreferredLeaderDelay is { } delay) preferenceCheck.RequireStableLeader(delay, plan.RecoveryTimeout);

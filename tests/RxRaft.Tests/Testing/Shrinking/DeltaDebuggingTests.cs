@@ -8,10 +8,9 @@ public sealed class DeltaDebuggingTests
     public void Minimum_contains_only_the_necessary_items()
     {
         int[] necessary = [3, 40, 41, 97];
-        var minimum = DeltaDebugging.Minimize(
-            [.. Enumerable.Range(0, 100)], part => necessary.All(part.Contains) ? part : Option<int[]>.None);
+        var minimum = DeltaDebugging.Minimize([.. Enumerable.Range(0, 100)], part => necessary.All(part.Contains));
 
         Assert.Equal(necessary, minimum);
-        Assert.Empty(DeltaDebugging.Minimize([1, 2, 3], part => part));
+        Assert.Empty(DeltaDebugging.Minimize([1, 2, 3], _ => true));
     }
 }

@@ -1,137 +1,98 @@
 using System.Linq;
-using Microsoft.Reactive.Testing;
 
 namespace RxRaft.Tests;
 
-/// <summary>
-/// A run in which a defect violates a property is shrunk to a few events. The schedule fails in the same way, but not without any one
-/// of its events, and not with the correct algorithm.
-/// </summary>
+/// <summary>The plan of a workload in which a defect breaks a rule is shortened to the faults that the failure needs.</summary>
 public sealed class ShrinkerTests
 {
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public void Defect_1_accepting_stale_vote_requests_is_shrunk() =>
-        AssertShrinks(Defects.AcceptStaleVoteRequests, "Terms never decrease", maxEvents: 25);
-
-    /// <remarks>The runs from the first two seeds shrink only to 25 events.</remarks>
-    [Fact]
-    public void Defect_2_append_without_consistency_check_is_shrunk() => AssertShrinks(
-        Defects.SkipConsistencyCheck, "Durable before sent", maxEvents: 22, DefectTests.InitializeDifferentLogs, firstSeed: 3);
-
-    [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public void Defect_2_append_that_keeps_the_old_vote_is_shrunk() =>
-        AssertShrinks(Defects.KeepVoteOnNewerAppend, "Votes go to candidates of the term", maxEvents: 39);
-
-    [Fact]
-    public void Defect_3_reply_before_its_vote_is_persisted_is_shrunk() =>
-        AssertShrinks(Defects.ReplyBeforePersisting, "Durable before sent", maxEvents: 11);
-
-    [Fact]
-    public void Defect_4_election_that_starts_in_two_parts_is_shrunk() =>
-        AssertShrinks(Defects.StartElectionInTwoParts, "One vote per term", maxEvents: 24);
-
-    [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public void Defect_5_rejected_append_that_keeps_the_old_vote_is_shrunk() =>
-        AssertShrinks(Defects.KeepVoteOnRejectedAppend, "Votes go to candidates of the term", maxEvents: 35, firstSeed: 30);
-
-    [Fact]
-    public void Defect_6_polled_election_timer_is_shrunk_with_an_additional_property()
+    public void Failure_that_needs_no_fault_is_shrunk_to_none()
     {
-        var shrinker = new Shrinker(Defects.PollElectionTimer) { AdditionalProperty = () => FindLateElectionTimeout };
-        var correct = new Shrinker(() => Raft.Step) { AdditionalProperty = () => FindLateElectionTimeout };
-        var run = Enumerable.Range(1, 50).Select(seed => RecordLeaderCrash((ulong)seed, Defects.PollElectionTimer()))
-            .First(recorded => shrinker.FindViolatedProperty(recorded).IsSome);
+        var shrunk = CreateSwarm(Defects.ReplyBeforePersisting).Shrink(1)!;
 
-        AssertShrinks(shrinker, correct, run, "Late election timeout", maxEvents: 15);
+        Assert.Empty(shrunk.Smallest.Begun);
+        Assert.StartsWith(
+            "Seed 1 breaks \"Durable before sent\". The rule breaks even without faults:", shrunk.Explanation, StringComparison.Ordinal);
     }
 
-    /// <summary>An earlier event violates the same property, but with another exception.</summary>
     [Fact]
-    public void Shrunk_schedule_fails_with_the_same_kind_of_failure()
-    {
-        static Transition FailOnTransfer(NodeState state, Input input) =>
-            input is not Input.TransferLeadership ? Raft.Step(state, input)
-            : state.Role is Role.Leader ? throw new InvalidOperationException($"{state.Self} is leader, {state.LastLog}")
-            : throw new InvalidOperationException($"{state.Self} is not leader, {state.LastLog}");
+    public void Simulation_that_passes_is_not_shrunk() => Assert.Null(KeyValueSwarm.Test.Shrink(1));
 
-        var recorder = new RunRecorder();
-        var options = SimulatedClusterOptions.Create(3, 1) with { Step = recorder.WrapAlgorithm(FailOnTransfer) };
-        using var cluster = new SimulatedCluster(options, new TestScheduler());
-        recorder.Attach(cluster);
-        cluster.Start();
-        cluster.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Throws<PropertyViolationException>(() =>
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public void Liveness_failure_is_shrunk_to_the_faults_that_cause_it() =>
+        AssertShrinks(Defects.NeverDecreaseNextIndex, SimulationFailure.Liveness);
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public void Linearizability_failure_is_shrunk_to_the_faults_that_cause_it() =>
+        AssertShrinks(Defects.ServeStaleReads, SimulationFailure.Linearizability);
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public void Safety_failure_is_shrunk_to_the_faults_that_cause_it() =>
+        AssertShrinks(Defects.KeepVoteOnNewerAppend, "Votes go to candidates of the term");
+
+    /// <summary>Without the request, the same property is violated later, but with another exception.</summary>
+    [Fact]
+    public void Shrunk_plan_fails_with_the_same_kind_of_failure()
+    {
+        var swarm = CreateSwarm(Fail) with { AllowedFaults = [Faults.LeadershipTransfer] };
+        var seed = FindSeed(swarm, failure => failure.Detail.Contains("a transfer", StringComparison.Ordinal));
+
+        var shrunk = swarm.Shrink(seed)!;
+
+        Assert.Equal(Faults.LeadershipTransfer, Assert.Single(shrunk.Smallest.Begun).Fault);
+        Assert.Contains("too late", swarm.KeepOnly([]).Run(seed).Failure!.Detail, StringComparison.Ordinal);
+
+        static Transition Fail(NodeState state, Input input) =>
+            input is Input.TransferLeadership ? throw new InvalidOperationException("a transfer")
+            : state.Now - MonotonicTime.Zero > TimeSpan.FromSeconds(2) ? throw new InvalidOperationException("too late")
+            : Raft.Step(state, input);
+    }
+
+    [Fact]
+    public void Halts_of_different_nodes_at_the_same_invariant_are_of_one_kind()
+    {
+        Assert.Equal(Halt("S1", "leader").Kind, Halt("S2", "follower").Kind);
+        Assert.Equal(WorkloadRun.GetRule(Halt("S1", "leader")), WorkloadRun.GetRule(Halt("S2", "follower")));
+
+        static SimulationFailure Halt(string node, string role)
         {
-            cluster.Leader.IfSome(leader => cluster[leader].Operators.TryTransferLeadership(leader));
-            cluster.RunFor(TimeSpan.FromSeconds(1));
-        });
-        var shrunk = new Shrinker(() => FailOnTransfer).Shrink(recorder.RecordedRun).Single();
-
-        Assert.Matches(@": S\d is leader, T\d#\d", shrunk.Failure.Detail);
-        Assert.Equal("InvalidOperationException: S is leader, T#", shrunk.Failure.Kind);
-    }
-
-    private static void AssertShrinks(
-        Func<NodeState, Input, Transition> defect, string property, int maxEvents, Action<SimulatedCluster>? prepare = null,
-        int firstSeed = 1)
-    {
-        var run = Enumerable.Range(firstSeed, 100).Select(seed => RecordRandomFaults(defect, (ulong)seed, prepare))
-            .First(recorded => new Shrinker(() => defect).FindViolatedProperty(recorded).IsSome);
-
-        AssertShrinks(new Shrinker(() => defect), new Shrinker(() => Raft.Step), run, property, maxEvents);
-    }
-
-    private static void AssertShrinks(Shrinker shrinker, Shrinker correct, RecordedRun run, string property, int maxEvents)
-    {
-        var shrunk = shrinker.Shrink(run).Single();
-        var (schedule, count) = (shrunk.Schedule, shrunk.Schedule.Events.Count);
-
-        Assert.Equal(property, shrunk.Failure.Property);
-        Assert.True(count <= maxEvents, $"{count} events:\n{string.Join('\n', shrunk.Transcript)}");
-        Assert.Equal(property, shrinker.FindViolatedProperty(schedule));
-        Assert.True(correct.FindViolatedProperty(schedule).IsNone, "the correct algorithm violates the property too");
-        for (var removed = 0; removed < count; removed++)
-        {
-            var rest = schedule with { Events = schedule.Events.Take(removed) + schedule.Events.Skip(removed + 1) };
-            Assert.False(shrinker.FindViolatedProperty(rest) == property, $"not needed: {schedule.Events[removed]}");
+            var cause = new InvalidOperationException($"at {node} ({role})", new InvalidOperationException("one vote per term"));
+            var property = $"Node {node}'s {ClusterProperties.OwnInvariant}";
+            return SimulationFailure.FromException(new PropertyViolationException(property, cause.Message, cause));
         }
-
-        Assert.Contains("sequenceDiagram", MermaidDiagram.Create(shrunk.Events), StringComparison.Ordinal);
     }
 
-    private static RecordedRun RecordRandomFaults(Func<NodeState, Input, Transition> step, ulong seed, Action<SimulatedCluster>? prepare)
+    [Fact]
+    public void Failure_that_does_not_repeat_is_explained_with_all_its_faults()
     {
-        var recorder = new RunRecorder();
-        using var cluster = Campaign.RunWithFaults(recorder.WrapAlgorithm(step), seed, created =>
-        {
-            recorder.Attach(created);
-            prepare?.Invoke(created);
-        });
-        return recorder.RecordedRun;
+        var runCount = 0;
+        var swarm = KeyValueSwarm.Test with { AlgorithmFactory = () => runCount++ == 0 ? Defects.ReplyBeforePersisting : Raft.Step };
+
+        Assert.Contains("A repetition went differently", swarm.Shrink(1)!.Explanation, StringComparison.Ordinal);
     }
 
-    private static RecordedRun RecordLeaderCrash(ulong seed, Func<NodeState, Input, Transition> step)
+    private static WorkloadSwarm<StringMap> CreateSwarm(Func<NodeState, Input, Transition> step) =>
+        KeyValueSwarm.Test with { AlgorithmFactory = () => step };
+
+    private static ulong FindSeed(WorkloadSwarm<StringMap> swarm, Predicate<SimulationFailure> isSought) =>
+        Enumerable.Range(1, 200).Select(seed => (ulong)seed).First(seed => swarm.Run(seed).Failure is { } failure && isSought(failure));
+
+    /// <summary>A few faults remain. They fail in the same way, but not without any one of them, nor with the correct algorithm.</summary>
+    private static void AssertShrinks(Func<NodeState, Input, Transition> defect, string property)
     {
-        var recorder = new RunRecorder();
-        var options = SimulatedClusterOptions.Create(3, seed) with { Step = recorder.WrapAlgorithm(step) };
-        using var cluster = new SimulatedCluster(options, new TestScheduler());
-        recorder.Attach(cluster);
-        cluster.Start();
-        cluster.RunFor(TimeSpan.FromMilliseconds(700 + 10 * (int)seed));
-        cluster.Leader.IfSome(cluster.PowerOff);
-        cluster.RunFor(TimeSpan.FromSeconds(1));
-        return recorder.RecordedRun;
-    }
+        var swarm = CreateSwarm(defect);
+        var seed = FindSeed(swarm, failure => failure.Property == property);
 
-    /// <summary>Checks that the election timer expires at most one election timeout after the last contact with the leader.</summary>
-    /// <remarks>The deadline counts, not the time of the event: in a schedule, the tick can come later.</remarks>
-    private static Option<string> FindLateElectionTimeout(SimulationEvent currentEvent) =>
-        currentEvent is SimulationEvent.Stepped(_, _, var before, var step)
-        && step.Reasons.Exists(reason => reason is Reason.LeaderTimedOut { Leader.IsSome: true })
-        && before.ElectionDeadline - before.LastLeaderContact > before.Options.MaxElectionTimeout
-            ? "Late election timeout"
-            : None;
+        var shrunk = swarm.Shrink(seed)!;
+
+        var faults = shrunk.Smallest.Begun;
+        Assert.True(faults.Count <= 4, shrunk.Explanation);
+        Assert.Equal(property, swarm.KeepOnly(faults).Run(seed).Failure?.Property);
+        Assert.Null(KeyValueSwarm.Test.KeepOnly(faults).Run(seed).Failure);
+        Assert.All(faults, fault => Assert.NotEqual(property, swarm.KeepOnly([.. faults.Except([fault])]).Run(seed).Failure?.Property));
+        Assert.All(faults, fault => Assert.Contains($"  {fault.Fault}", shrunk.Explanation, StringComparison.Ordinal));
+    }
 }

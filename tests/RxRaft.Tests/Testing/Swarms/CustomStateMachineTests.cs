@@ -39,10 +39,10 @@ public sealed class CustomStateMachineTests
     {
         var test = new WorkloadSwarm<long>(SumWorkload) { AlgorithmFactory = () => Defects.ReplyBeforePersisting };
 
-        var shrunk = test.Shrink(1).Single();
-        Assert.Equal("Durable before sent", shrunk.Failure.Property);
-        Assert.True(shrunk.Schedule.Events.Count <= 11, string.Join('\n', shrunk.Transcript));
-        Assert.True(new WorkloadSwarm<long>(SumWorkload).Shrink(1).IsNone);
+        var smallest = test.Shrink(1)!.Smallest;
+
+        Assert.Equal("Durable before sent", Assert.Single(smallest.Trace.Failures).Rule);
+        Assert.Empty(smallest.Begun);
     }
 
     [Fact]
@@ -88,17 +88,6 @@ public sealed class CustomStateMachineTests
 
         Assert.Contains("has the same bytes as another node's, but is not equal to it", failure.Detail, StringComparison.Ordinal);
         Assert.Contains(typeof(List<int>).ToString(), failure.Detail, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Recorder_requires_that_the_cluster_uses_its_wrapped_algorithm()
-    {
-        var recorder = new RunRecorder();
-        new WorkloadSwarm<long>(SumWorkload).Run(1, cluster => recorder.Attach(cluster));
-
-        var exception = Assert.Throws<InvalidOperationException>(() => recorder.RecordedRun);
-        Assert.Contains("WrapAlgorithm", exception.Message, StringComparison.Ordinal);
-        Assert.Throws<InvalidOperationException>(() => new RunRecorder().RecordedRun);
     }
 
     private static Option<SimulationFailure> RunRegisters(Workload<ImmutableDictionary<string, int>> workload, ulong seed) =>

@@ -30,21 +30,6 @@ internal static class SimulationReport
         WriteFailureFile(output, result);
     }
 
-    /// <summary>Prints a minimal failing schedule as a transcript and a Mermaid diagram.</summary>
-    /// <param name="output">Receives the lines.</param>
-    /// <param name="original">The failure of the complete run.</param>
-    /// <param name="shrunk">The minimal schedule.</param>
-    public static void WriteShrunkFailure(TextWriter output, SimulationFailure original, ShrinkResult shrunk)
-    {
-        if (shrunk.Failure.Property != original.Property)
-            output.WriteLine($"The recorded events alone violate another property: {shrunk.Failure.Property}, not {original.Property}");
-        output.WriteLine(Invariant($"Shrunk from {shrunk.OriginalEventCount} to {shrunk.Schedule.Events.Count} events ")
-            + Invariant($"in {shrunk.AttemptCount} attempts. {shrunk.Failure.Detail}"));
-        foreach (var line in shrunk.Transcript) output.WriteLine(line);
-        output.WriteLine();
-        output.WriteLine($"```mermaid\n{MermaidDiagram.Create(shrunk.Events)}```".ReplaceLineEndings(output.NewLine));
-    }
-
     /// <summary>Prints the summary of many runs, with the branches of the algorithm that they took.</summary>
     /// <param name="output">Receives the lines.</param>
     /// <param name="summary">The summary of all completed runs.</param>

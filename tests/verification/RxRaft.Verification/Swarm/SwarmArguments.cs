@@ -29,7 +29,7 @@ internal static class SwarmArguments
         CreateFlag("--transcript", "With --seed: print every message, and every reason of every node.");
 
     private static readonly Cli.Option<bool> Shrink =
-        CreateFlag("--shrink", "With --seed: reduce a failure to a minimal schedule; print its transcript and diagram.");
+        CreateFlag("--shrink", "With --seed: leave out the faults that a failure does not need, and print the others.");
 
     private static readonly Cli.Option<bool> CrashPoints =
         CreateFlag("--crash-points", "No random faults: for each seed, crash a node at each point of a small run, one point in each run.");

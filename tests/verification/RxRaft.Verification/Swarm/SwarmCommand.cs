@@ -43,7 +43,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
     public int Run(SwarmOptions options) =>
         options.CrashPoints ? new CrashPointCommand(output, isTerminal, AlgorithmFactory, cancellationToken).Run(options)
         : options.Seed.Case is not ulong seed ? RunSeeds(options)
-        : options.Shrink ? Shrink(seed)
+        : options.Shrink ? Shrink(options, seed)
         : RunSeed(options, seed);
 
     private static int RunUntilSignal(SwarmOptions options, Cli.InvocationConfiguration console)
@@ -73,22 +73,31 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
         return result.Failure is not null ? ExitCode.Failure : ExitCode.Success;
     }
 
-    private int Shrink(ulong seed)
+    private int Shrink(SwarmOptions options, ulong seed)
     {
         var result = Simulate(seed, onCreated: null);
         SimulationReport.WriteResult(output, result);
-        if (result.Failure is not { } failure) return ExitCode.Success;
+        if (result.Failure is null) return ExitCode.Success;
 
-        WorkloadSwarm.Shrink(seed).Match(
-            shrunk => SimulationReport.WriteShrunkFailure(output, failure, shrunk),
-            () => output.WriteLine("Cannot shrink this failure: the recorded events alone do not reproduce it"));
+        if (WorkloadSwarm.Shrink(seed) is not { } shrunk)
+        {
+            output.WriteLine("Cannot shrink this failure: it is in the second run of the seed, with timers and an outbox");
+            return ExitCode.Failure;
+        }
+
+        if (options.ShowTranscript)
+        {
+            var smallest = WorkloadSwarm.KeepOnly(shrunk.Smallest.Plan) with { FailureDirectory = null };
+            smallest.Run(seed, WriteTranscript);
+        }
+
+        output.WriteLine(shrunk.Explanation.ReplaceLineEndings(output.NewLine));
         return ExitCode.Failure;
     }
 
-    private SimulationResult Simulate(SwarmOptions options, ulong seed) => Simulate(seed, cluster =>
-    {
-        if (options.ShowTranscript) Transcript.Describe(cluster, messages: true).Subscribe(output.WriteLine);
-    });
+    private void WriteTranscript(SimulatedCluster cluster) => Transcript.Describe(cluster, messages: true).Subscribe(output.WriteLine);
+
+    private SimulationResult Simulate(SwarmOptions options, ulong seed) => Simulate(seed, options.ShowTranscript ? WriteTranscript : null);
 
     /// <summary>Some seeds run a second time, with a state machine that has timers and an outbox.</summary>
     private SimulationResult Simulate(ulong seed, Action<SimulatedCluster>? onCreated)

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Reactive.Concurrency;
 
 namespace RxRaft.Tests;
@@ -21,5 +22,27 @@ public sealed class FaultInjectorTests
 
         Assert.True(hasCrashed);
         Assert.True(cluster.IsRunning(node));
+    }
+
+    [Fact]
+    public void Faults_that_are_left_out_do_not_change_the_rest_of_the_plan()
+    {
+        var all = Inject(_ => true);
+
+        var fewer = Inject(IsEven);
+
+        Assert.Equal(all.Plan.Where(IsEven), fewer.Plan);
+        Assert.NotEmpty(fewer.Begun);
+        Assert.All(fewer.Begun, planned => Assert.Contains(planned, fewer.Plan));
+
+        static bool IsEven(PlannedFault planned) => planned.Number % 2 == 0;
+
+        static FaultInjector Inject(Predicate<PlannedFault> isKept)
+        {
+            using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 3, seed: 1), new HistoricalScheduler()).Start();
+            var injector = new FaultInjector(cluster, new(1), FaultSet.Basic) { IsKept = isKept };
+            injector.Inject(stepCount: 20);
+            return injector;
+        }
     }
 }

@@ -52,7 +52,7 @@ public sealed class LogOrderCheckTests
             defective.Run((ulong)number).Failure?.Property == SimulationFailure.Linearizability);
 
         Assert.Null(correct.Run(seed).Failure);
-        Assert.Contains("The log gives no such result", defective.Shrink(seed).Single().Failure.Detail, StringComparison.Ordinal);
+        Assert.Contains("The log gives no such result", defective.Shrink(seed)!.Explanation, StringComparison.Ordinal);
     }
 
     /// <param name="calls">Of one client, one after another.</param>

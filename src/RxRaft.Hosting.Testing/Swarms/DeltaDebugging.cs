@@ -1,5 +1,3 @@
-using System.Linq;
-
 namespace RxRaft.Testing;
 
 /// <summary>Delta debugging: minimizes a failure-inducing input.</summary>
@@ -11,28 +9,25 @@ internal static class DeltaDebugging
 {
     /// <summary>Returns a 1-minimal part of a failing input: it still fails, but not without any single element.</summary>
     /// <param name="input">An input that fails.</param>
-    /// <param name="test">
-    /// Tests a part of the input. If the part fails, returns it, or a smaller part that fails too; otherwise returns none.
-    /// </param>
-    public static T[] Minimize<T>(T[] input, Func<T[], Option<T[]>> test)
+    /// <param name="fails">Tests a part of the input.</param>
+    public static T[] Minimize<T>(T[] input, Func<T[], bool> fails)
     {
         for (var size = Math.Max(1, input.Length / 2); ; size = Math.Max(1, size / 2))
         {
             var lengthBefore = input.Length;
-            input = RemoveChunks(input, size, test);
+            input = RemoveChunks(input, size, fails);
             if (size == 1 && input.Length == lengthBefore) return input;
         }
     }
 
     /// <summary>Removes chunks of one size where the rest still fails, from the end to the start.</summary>
-    private static T[] RemoveChunks<T>(T[] input, int size, Func<T[], Option<T[]>> test)
+    private static T[] RemoveChunks<T>(T[] input, int size, Func<T[], bool> fails)
     {
         for (var end = input.Length; end > 0; end -= size)
         {
             var start = Math.Max(0, end - size);
-            T[] complement = [.. input.Take(start), .. input.Skip(Math.Min(end, input.Length))];
-            if (complement.Length < input.Length && test(complement).Case is T[] reduced) input = reduced;
-            end = Math.Min(end, input.Length + size);
+            T[] complement = [.. input[..start], .. input[end..]];
+            if (fails(complement)) input = complement;
         }
 
         return input;
