@@ -61,8 +61,9 @@ public sealed class SourceTests
     public void Projects_are_in_the_solution_and_link_no_sources() => Findings.None(
         from project in Repository.Files("*.csproj", "src", "tests", "samples")
         where !project.Path.StartsWith("src/RxRaft.Templates/serv", StringComparison.Ordinal)      // .ci/template builds these
+        let mayLink = project.Path.EndsWith(".RuntimeAsync.csproj", StringComparison.Ordinal)     // it compiles a file in another way
         where !Repository.Read("RxRaft.sln").Contains(project.Path.Replace('/', '\\'), StringComparison.Ordinal)
-            || project.Text.Contains("<Compile Include", StringComparison.Ordinal)
+            || (project.Text.Contains("<Compile Include", StringComparison.Ordinal) && !mayLink)
         select $"{project.Path}: add it to RxRaft.sln, and share code by a project such as RxRaft.TestSupport");
 
     [Fact]
