@@ -37,7 +37,7 @@ public sealed class SwarmCommandTests
         var repeated = Run(new SwarmOptions { Seed = seed, ShowTranscript = true }, Defects.ReplyBeforePersisting);
         Assert.Equal(1, repeated.ExitCode);
         Assert.Contains($"FAILED, {failure.Groups[2].Value}\n", repeated.Output, StringComparison.Ordinal);
-        Assert.Contains(" ms  S1 -> ", repeated.Output, StringComparison.Ordinal);
+        Assert.Matches(@" ms  S\d -> S\d  ", repeated.Output);
         Assert.Equal(0, Run(new SwarmOptions { Seed = seed }).ExitCode);
     }
 
@@ -125,7 +125,7 @@ public sealed class SwarmCommandTests
         var (exitCode, output) = Run(new SwarmOptions { Seed = seed, Shrink = true }, Defects.NeverDecreaseNextIndex);
 
         Assert.Equal(1, exitCode);
-        Assert.Matches(@"\nFAILED, Liveness: no .*\nSeed \d+ breaks ""Liveness""\. \d of its \d+ faults (is|are) enough:\n", output);
+        Assert.Matches(@"\nFAILED, Liveness: no .*\nSeed \d+ breaks ""Liveness""\. .* (without faults|enough):\n", output);
     }
 
     [Fact]

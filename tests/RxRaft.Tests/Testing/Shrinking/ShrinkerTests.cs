@@ -77,8 +77,14 @@ public sealed class ShrinkerTests
     private static WorkloadSwarm<StringMap> CreateSwarm(Func<NodeState, Input, Transition> step) =>
         KeyValueSwarm.Test with { AlgorithmFactory = () => step };
 
-    private static ulong FindSeed(WorkloadSwarm<StringMap> swarm, Predicate<SimulationFailure> isSought) =>
-        Enumerable.Range(1, 200).Select(seed => (ulong)seed).First(seed => swarm.Run(seed).Failure is { } failure && isSought(failure));
+    /// <summary>Returns the first seed that has such a failure, but not without its faults.</summary>
+    private static ulong FindSeed(WorkloadSwarm<StringMap> swarm, Predicate<SimulationFailure> isSought)
+    {
+        var withoutFaults = swarm.KeepOnly([]);
+        return Enumerable.Range(1, 200).Select(seed => (ulong)seed).First(seed => Fails(swarm, seed) && !Fails(withoutFaults, seed));
+
+        bool Fails(WorkloadSwarm<StringMap> test, ulong seed) => test.Run(seed).Failure is { } failure && isSought(failure);
+    }
 
     /// <summary>A few faults remain. They fail in the same way, but not without any one of them, nor with the correct algorithm.</summary>
     private static void AssertShrinks(Func<NodeState, Input, Transition> defect, string property)
@@ -89,7 +95,7 @@ public sealed class ShrinkerTests
         var shrunk = swarm.Shrink(seed)!;
 
         var faults = shrunk.Smallest.Begun;
-        Assert.True(faults.Count <= 4, shrunk.Explanation);
+        Assert.True(faults.Count is >= 1 and <= 4, shrunk.Explanation);
         Assert.Equal(property, swarm.KeepOnly(faults).Run(seed).Failure?.Property);
         Assert.Null(KeyValueSwarm.Test.KeepOnly(faults).Run(seed).Failure);
         Assert.All(faults, fault => Assert.NotEqual(property, swarm.KeepOnly([.. faults.Except([fault])]).Run(seed).Failure?.Property));
