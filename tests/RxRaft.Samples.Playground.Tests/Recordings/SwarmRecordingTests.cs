@@ -52,8 +52,8 @@ public sealed class SwarmRecordingTests
     {
         var seen = new List<Moment>();
 
-        // Which seed has a pause changes with the protocol, so further ones run until every status was seen.
-        for (var seed = 1UL; seed <= 20 && (seed <= 4 || CountStatuses() < 3); seed++)
+        // Which seed has a pause or a cut link changes with the protocol, so further ones run until all were seen.
+        for (var seed = 1UL; seed <= 20 && (seed <= 4 || CountStatuses() < 3 || !seen.Exists(HasCutLinks)); seed++)
         {
             var (journal, expected) = (new ClusterJournal(), new List<(SimulationEvent.Stepped Step, int Running, int CutLinks)>());
             var afterPauses = new List<int>();
@@ -87,10 +87,12 @@ public sealed class SwarmRecordingTests
             Assert.True(recording.Warnings.Count == 0, $"seed {seed}: {string.Join(' ', recording.Warnings)}");
         }
 
-        Assert.Contains(seen, moment => moment.CutLinks.Count > 0);
+        Assert.Contains(seen, HasCutLinks);
         Assert.Equal(3, CountStatuses());
 
         int CountStatuses() => seen.SelectMany(moment => moment.Nodes).DistinctBy(node => node.Status).Count();
+
+        static bool HasCutLinks(Moment moment) => moment.CutLinks.Count > 0;
 
         static int CountCutLinks(SimulatedCluster cluster) =>
             cluster.Nodes.Sum(from => cluster.Nodes.Count(to => from != to && !cluster.Network.IsLinkUp(from, to)));
