@@ -12,6 +12,7 @@ internal static class CommandLine
           1-5, up, down  Select a node.             i, n  Isolate the node from the network, reconnect it.
           p, P           Propose 1 or 100 commands. l     Isolate the leader.
           c, r           Crash or restart the node. a     Reconnect and restart all nodes.      q  Quit.
+          space          Pause or resume.           s     Step to the next event.               m  Hide or show messages.
 
         Keys in 'cluster' and 'node':
           1-9, up, down  Select a node.             t     Transfer leadership to the node.

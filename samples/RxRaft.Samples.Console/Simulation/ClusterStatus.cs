@@ -6,12 +6,4 @@ namespace RxRaft.Samples;
 /// <param name="Traffic">Counters of all messages so far.</param>
 /// <param name="Violation">The first violation of a Raft property; none if all of them hold.</param>
 internal sealed record ClusterStatus(
-    TimeSpan At, Seq<SimulatedNodeStatus> Nodes, Seq<EventLine> Events, NetworkTraffic Traffic, Option<string> Violation)
-{
-    public static ClusterStatus Create(SimulatedCluster cluster, SimulationHistory history) => new(
-        cluster.Now,
-        toSeq(cluster.Nodes).Map(node => SimulatedNodeStatus.Create(cluster, node, history)).Strict(),
-        history.Events,
-        cluster.Network.Traffic,
-        Optional(cluster.Violation?.Message));
-}
+    TimeSpan At, bool IsPaused, Seq<SimulatedNodeStatus> Nodes, Seq<EventLine> Events, NetworkTraffic Traffic, Option<string> Violation);

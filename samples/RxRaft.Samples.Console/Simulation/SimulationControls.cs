@@ -5,7 +5,7 @@ namespace RxRaft.Samples;
 /// <param name="PendingAction">The action of the last key; none if it has none.</param>
 /// <param name="HasQuit">Whether the user has quit.</param>
 internal sealed record SimulationControls(
-    NodeId SelectedNode, Option<Action<SimulatedCluster>> PendingAction, bool HasQuit)
+    NodeId SelectedNode, Option<Action<SteppableSimulation>> PendingAction, bool HasQuit)
 {
     private const ulong NodeCount = 5;
 
@@ -17,7 +17,8 @@ internal sealed record SimulationControls(
             new("r", "restart")),
         Seq<KeyHint>(
             new("i", "isolate"), new("n", "reconnect"), new("l", "isolate leader"), new("a", "repair all"),
-            new("q", "quit")));
+            new("q", "quit")),
+        Seq<KeyHint>(new("space", "pause, resume"), new("s →", "step to the next event"), new("m", "hide, show messages")));
 
     public SimulationControls Press(ConsoleKeyInfo key) => (key.Key, char.ToLowerInvariant(key.KeyChar)) switch
     {
@@ -31,11 +32,16 @@ internal sealed record SimulationControls(
         (_, 'n') => Do(cluster => cluster.Network.ReconnectNode(SelectedNode)),
         (_, 'l') => Do(cluster => cluster.IsolateLeader()),
         (_, 'a') => Do(cluster => cluster.RepairAll()),
+        (_, ' ') => Control(simulation => simulation.TogglePause()),
+        (_, 's') or (ConsoleKey.RightArrow, _) => Control(simulation => simulation.Step()),
+        (_, 'm') => Control(simulation => simulation.ToggleMessages()),
         (_, 'q') or (ConsoleKey.Escape, _) => this with { PendingAction = None, HasQuit = true },
         _ => this with { PendingAction = None },
     };
 
     private SimulationControls Select(ulong node) => this with { SelectedNode = new NodeId(node), PendingAction = None };
 
-    private SimulationControls Do(Action<SimulatedCluster> action) => this with { PendingAction = action };
+    private SimulationControls Do(Action<SimulatedCluster> action) => Control(simulation => action(simulation.Cluster));
+
+    private SimulationControls Control(Action<SteppableSimulation> action) => this with { PendingAction = action };
 }

@@ -22,10 +22,11 @@ internal sealed record SimulationView(ClusterStatus Status, NodeId SelectedNode,
     public static string DescribeProperties(ClusterStatus status) => status.Violation.IfNone(() =>
         Invariant($"{status.Traffic.MessageCount} messages sent. All safety properties of Raft hold."));
 
-    private string Title => Invariant($"RxRaft: five simulated nodes. {Status.At.TotalSeconds:0.00} s, {DescribeSpeed()}");
+    private string Title => Invariant($"RxRaft: five simulated nodes. {Status.At.TotalSeconds:0.000} s, {DescribeSpeed()}");
 
     private string DescribeSpeed() => Speed switch
     {
+        _ when Status.IsPaused => "PAUSED",
         < 1 => Invariant($"{1 / Speed:0.##} times slower than real time"),
         > 1 => Invariant($"{Speed:0.##} times faster than real time"),
         _ => "in real time",

@@ -62,7 +62,7 @@ internal sealed record EventLine(
         _ => severity == Severity.Warning ? $"{reason}" : None,
     };
 
-    /// <summary>Returns none for single votes and ignored messages: only the transcript of a simulation has them.</summary>
+    /// <summary>Returns none for single votes, which are shown as messages, and for ignored messages.</summary>
     private static Option<Severity> GetSeverity(Reason reason, bool isLeader) => reason switch
     {
         Reason.ElectionWon or Reason.LeaseGained => Severity.Success,

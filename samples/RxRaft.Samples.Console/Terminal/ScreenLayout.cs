@@ -56,6 +56,7 @@ internal sealed record ScreenLayout(
 
     private static Style GetStyle(Severity severity) => severity switch
     {
+        Severity.Message => new Style(Color.Teal),
         Severity.Success => new Style(Color.Green),
         Severity.Warning => new Style(Color.Yellow),
         Severity.Failure => new Style(Color.Red),

@@ -6,6 +6,9 @@ internal enum Severity
     /// <summary>Happens at every node for every command. Live views omit it.</summary>
     Detail,
 
+    /// <summary>A single message between two nodes.</summary>
+    Message,
+
     /// <summary>Normal operation.</summary>
     Information,
 

@@ -4,7 +4,7 @@ public sealed class SimulationViewTests
 {
     [Theory]
     [InlineData(80, 24)]
-    [InlineData(80, 16)]
+    [InlineData(80, 17)]
     [InlineData(200, 60)]
     public void View_fills_all_lines_except_the_last(int width, int height)
     {
