@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using CliWrap;
+using RxRaft.Samples.Launcher;
 
 namespace FeatureFlags;
 
@@ -17,15 +17,13 @@ internal static class LocalReplicas
         Console.CancelKeyPress += (_, signal) => signal.Cancel = true;          // the replicas get Ctrl+C, too
         return (await Task.WhenAll(FirstMembers.Select(async id =>
         {
-            string[] arguments = [typeof(Flags).Assembly.Location, $"--Replica={id}", "--StopWithParent=true", .. args];
-            var process = await Cli.Wrap("dotnet").WithArguments(arguments)
-                .WithStandardInputPipe(PipeSource.Create((_, exit) => Task.Delay(Timeout.Infinite, exit)))
-                .WithStandardOutputPipe(PipeTarget.ToDelegate(line => Console.WriteLine(line)))
-                .WithStandardErrorPipe(PipeTarget.ToDelegate(line => Console.Error.WriteLine(line)))
-                .WithValidation(CommandResultValidation.None)
-                .ExecuteAsync();
+            var replica = new ChildProgram(typeof(Flags).Assembly, [$"--Replica={id}", "--StopWithParent=true", .. args])
+            {
+                OnLine = ChildProgram.Print,
+            };
+            var exitCode = await replica.Start().Exit;
             Console.WriteLine($"Replica {id} has ended. To start it alone: dotnet run -- --replica {id}");
-            return process.ExitCode;
+            return exitCode;
         }))).Max();
     }
 

@@ -1,4 +1,4 @@
-using CliWrap;
+using RxRaft.Samples.Launcher;
 using RxRaft.Transport;
 
 namespace Orders;
@@ -23,14 +23,10 @@ internal sealed record LocalProcesses(string Data, int Port, string? Certificate
         string[] parts = [.. Replicas.Select(id => $"--Replica={id}"), "--Projection=true"];
         return (await Task.WhenAll(parts.Select(async part =>
         {
-            var process = Cli.Wrap("dotnet").WithArguments([typeof(Shop).Assembly.Location, part, "--StopWithParent=true", .. args])
-                .WithStandardInputPipe(PipeSource.Create((_, exit) => Task.Delay(Timeout.Infinite, exit)))
-                .WithStandardOutputPipe(PipeTarget.ToDelegate(line => Console.WriteLine(line)))
-                .WithStandardErrorPipe(PipeTarget.ToDelegate(line => Console.Error.WriteLine(line)))
-                .WithValidation(CommandResultValidation.None)
-                .ExecuteAsync();
-            Console.WriteLine($"{part} is process {process.ProcessId}");
-            var exitCode = (await process).ExitCode;
+            var program = new ChildProgram(typeof(Shop).Assembly, [part, "--StopWithParent=true", .. args]) { OnLine = ChildProgram.Print };
+            var process = program.Start();
+            Console.WriteLine($"{part} is process {process.Id}");
+            var exitCode = await process.Exit;
             Console.WriteLine($"{part} has ended. To start it alone: dotnet run -- {part}");
             return exitCode;
         }))).Max();

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using CliWrap;
+using RxRaft.Samples.Launcher;
 
 namespace Counters;
 
@@ -34,21 +34,19 @@ internal sealed class LocalSilos : IAsyncDisposable
     private async Task RunAsync(int number, string directory)
     {
         var name = $"silo{number}";
+        string[] arguments =
+        [
+            $"--Silo={number}", $"--Raft:Id={number}",
+            $"--Raft:Listen=127.0.0.1:{7400 + number}", $"--Raft:DataDirectory={Path.Combine(directory, name)}",
+            "--Raft:IsDataDisposable=true",         // a demo starts anew when its data is deleted
+        ];
+        var silo = new ChildProgram(typeof(LocalSilos).Assembly, arguments) { OnLine = ChildProgram.Print, IsKilledWithParent = true };
         while (!stop.IsCancellationRequested)
         {
-            var process = Cli.Wrap("dotnet")
-                .WithArguments(
-                [
-                    typeof(LocalSilos).Assembly.Location, $"--Silo={number}", $"--Raft:Id={number}",
-                    $"--Raft:Listen=127.0.0.1:{7400 + number}", $"--Raft:DataDirectory={Path.Combine(directory, name)}",
-                    "--Raft:IsDataDisposable=true",         // a demo starts anew when its data is deleted
-                ])
-                .WithStandardOutputPipe(PipeTarget.ToDelegate(line => Console.WriteLine(line)))
-                .WithStandardErrorPipe(PipeTarget.ToDelegate(line => Console.Error.WriteLine(line)))
-                .WithValidation(CommandResultValidation.None)
-                .ExecuteAsync(stop.Token);                  // kills the process
-            Console.WriteLine($"{name} starts as process {processIds[name] = process.ProcessId}");
-            await ((Task)process.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var process = silo.Start();
+            processIds[name] = process.Id;
+            Console.WriteLine($"{name} starts as process {process.Id}");
+            await using (stop.Token.Register(process.Kill)) await process.Exit;
             if (!stop.IsCancellationRequested) Console.WriteLine($"{name} has ended, and starts again in {RestartDelay.TotalSeconds} s");
             await Task.Delay(RestartDelay, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

@@ -11,7 +11,7 @@ internal sealed class LocalCluster(LocalNode localNode, Option<Func<int, int>> f
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
-    private Seq<ChildProcess> children = [];
+    private Seq<ChildNode> children = [];
     private Seq<NodeCommand.SetPeerAddress> addedPeers = [];        // not in the options of the first nodes
 
     public LocalNode LocalNode => localNode;
@@ -23,7 +23,7 @@ internal sealed class LocalCluster(LocalNode localNode, Option<Func<int, int>> f
     /// <summary>Starts a node in a child process.</summary>
     public void StartChild(NodeOptions options)
     {
-        var child = new ChildProcess(options, (text, severity) => localNode.Report(text, severity));
+        var child = new ChildNode(options, (text, severity) => localNode.Report(text, severity));
         children = children.Add(child);
         child.Start(commands: []);
     }
@@ -31,7 +31,7 @@ internal sealed class LocalCluster(LocalNode localNode, Option<Func<int, int>> f
     /// <summary>Sends a command to one node.</summary>
     public void Send(NodeId node, NodeCommand command)
     {
-        if (FindChild(node).Case is ChildProcess child) child.Send(command);
+        if (FindChild(node).Case is ChildNode child) child.Send(command);
         else if (node == localNode.Self || findFreePort.IsNone) _ = localNode.ExecuteAsync(command);
     }
 
@@ -84,11 +84,11 @@ internal sealed class LocalCluster(LocalNode localNode, Option<Func<int, int>> f
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(children.Map(child => child.StopAsync(StopTimeout))).ConfigureAwait(false);
 
-    private void WithChild(NodeId node, Action<ChildProcess> action)
+    private void WithChild(NodeId node, Action<ChildNode> action)
     {
-        if (FindChild(node).Case is ChildProcess child) action(child);
+        if (FindChild(node).Case is ChildNode child) action(child);
         else localNode.Report($"{node} is not a child process, so it cannot be killed or restarted here", Severity.Warning);
     }
 
-    private Option<ChildProcess> FindChild(NodeId node) => children.Find(child => child.Node == node);
+    private Option<ChildNode> FindChild(NodeId node) => children.Find(child => child.Node == node);
 }

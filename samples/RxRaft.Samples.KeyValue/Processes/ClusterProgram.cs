@@ -4,6 +4,7 @@ using System.Linq;
 using System.Net;
 using System.Threading;
 using System.Threading.Tasks;
+using RxRaft.Samples.Launcher;
 
 namespace RxRaft.Samples.KeyValue;
 
@@ -12,6 +13,7 @@ internal static class ClusterProgram
 {
     private static readonly TimeSpan ReadyCheckInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan InfoTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
     private static Seq<NodeId> NodeIds =>
         toSeq(Enumerable.Range(1, CommandLine.NodeCount)).Map(id => new NodeId((ulong)id)).Strict();
@@ -33,12 +35,10 @@ internal static class ClusterProgram
     private static async Task<int> RunAsync(
         ClusterOptions options, TextWriter output, TextWriter errors, ShutdownSignal shutdown)
     {
-        var children = NodeIds.Map(node => new ChildNodeProcess(
-            node, GetEndPoint(options.FirstClientPort, node), CreateArguments(options, node), options.Password,
-            errors.WriteLine)).Strict();
+        var children = NodeIds.Map(node => StartChild(options, node, errors)).Strict();
         var exits = children.Map(child => ReportUnexpectedExitAsync(child, shutdown, errors)).Strict();
         foreach (var child in children)
-            output.WriteLine($"{child.NodeId}: process {child.ProcessId}, clients {child.ClientEndPoint}, "
+            output.WriteLine($"{child.NodeId}: process {child.Process.Id}, clients {child.ClientEndPoint}, "
                 + $"data {GetDirectory(options, child.NodeId)}");
 
         var ready = WaitForLeaderAsync(children, options.Password);
@@ -49,9 +49,21 @@ internal static class ClusterProgram
         }
 
         var wasRequested = shutdown.Requested.IsCompleted;      // otherwise nodes exited by themselves
-        await Task.WhenAll(children.Map(child => child.StopAsync())).ConfigureAwait(false);
-        children.Iter(child => child.Dispose());
+        await Task.WhenAll(children.Map(child => child.Process.StopAsync(StopTimeout))).ConfigureAwait(false);
         return wasRequested ? 0 : 1;
+    }
+
+    private static ChildNode StartChild(ClusterOptions options, NodeId node, TextWriter errors)
+    {
+        var program = new ChildProgram(typeof(ClusterProgram).Assembly, CreateArguments(options, node))
+        {
+            Variables = [(CommandLine.PasswordVariable, options.Password.Case as string)],
+            OnLine = line =>
+            {
+                if (line.StandardError) errors.WriteLine(line.Content);
+            },
+        };
+        return new(node, GetEndPoint(options.FirstClientPort, node), program.Start());
     }
 
     private static IPEndPoint GetEndPoint(int firstPort, NodeId node) =>
@@ -69,16 +81,16 @@ internal static class ClusterProgram
     private static string FormatAddresses(int firstPort) =>
         string.Join(',', NodeIds.Map(node => $"{node.Value}={GetEndPoint(firstPort, node)}"));
 
-    private static async Task ReportUnexpectedExitAsync(ChildNodeProcess child, ShutdownSignal shutdown, TextWriter errors)
+    private static async Task ReportUnexpectedExitAsync(ChildNode child, ShutdownSignal shutdown, TextWriter errors)
     {
-        var exit = await child.Exit.ConfigureAwait(false);
+        var exitCode = await child.Process.Exit.ConfigureAwait(false);
         if (!shutdown.Requested.IsCompleted)
-            await errors.WriteLineAsync($"{child.NodeId}: process {child.ProcessId} exited with {exit.ExitCode}")
+            await errors.WriteLineAsync($"{child.NodeId}: process {child.Process.Id} exited with {exitCode}")
                 .ConfigureAwait(false);
     }
 
     /// <summary>Waits until all nodes report the same leader, so that clients can use any of them.</summary>
-    private static async Task WaitForLeaderAsync(Seq<ChildNodeProcess> children, Option<string> password)
+    private static async Task WaitForLeaderAsync(Seq<ChildNode> children, Option<string> password)
     {
         using var timer = new PeriodicTimer(ReadyCheckInterval);
         while (true)
@@ -90,13 +102,13 @@ internal static class ClusterProgram
     }
 
     /// <returns>Empty if the node does not answer or knows no leader.</returns>
-    private static async Task<string> GetLeaderAsync(ChildNodeProcess child, Option<string> password)
+    private static async Task<string> GetLeaderAsync(ChildNode child, Option<string> password)
     {
         using var timeout = new CancellationTokenSource(InfoTimeout);
         try
         {
             var info = await RespProbe.GetInfoAsync(child.ClientEndPoint, password, timeout.Token).ConfigureAwait(false);
-            return info["process_id"] == $"{child.ProcessId}" ? info["raft_leader"] : "";
+            return info["process_id"] == $"{child.Process.Id}" ? info["raft_leader"] : "";
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException or KeyNotFoundException)
         {

@@ -83,7 +83,7 @@ internal static class ControlPage
         return Results.NoContent();
     }
 
-    private static IResult Control(ChildProcess? process, string action)
+    private static IResult Control(ControlledProcess? process, string action)
     {
         if (process is null) return Results.Problem("There is no such process: /view lists them", statusCode: 404);
 

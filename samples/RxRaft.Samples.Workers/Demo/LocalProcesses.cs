@@ -30,15 +30,15 @@ internal sealed class LocalProcesses : IDisposable
         Workers = [.. "ABCDEFGH".Select(CreateWorker)];
     }
 
-    public ChildProcess[] Nodes { get; }
+    public ControlledProcess[] Nodes { get; }
 
     /// <summary>Also those that do not run.</summary>
-    public ChildProcess[] Workers { get; }
+    public ControlledProcess[] Workers { get; }
 
     public string[] ClientSettings =>
         [database, .. CommonSettings, .. NodeIds.Select(id => $"--Raft:Addresses:{id - 1}={GetRaftAddress(id)}")];
 
-    public ChildProcess? Find(string name) => Nodes.Concat(Workers).FirstOrDefault(process => process.Name == name);
+    public ControlledProcess? Find(string name) => Nodes.Concat(Workers).FirstOrDefault(process => process.Name == name);
 
     public void Dispose()
     {
@@ -46,10 +46,10 @@ internal sealed class LocalProcesses : IDisposable
         directory.Delete(recursive: true);
     }
 
-    private ChildProcess CreateWorker(char name) =>
+    private ControlledProcess CreateWorker(char name) =>
         new($"{name}", dashboard: null, ["--Role=worker", .. ClientSettings]);
 
-    private ChildProcess CreateNode(int id) => new($"S{id}", $"http://127.0.0.1:{port + id}/raft/dashboard",
+    private ControlledProcess CreateNode(int id) => new($"S{id}", $"http://127.0.0.1:{port + id}/raft/dashboard",
     [
         "--environment=Development",        // without TLS, that makes every user of this machine an operator
         "--Role=node", $"--Raft:OperatorListen=127.0.0.1:{port + id}", $"--Raft:Id={id}", $"--Raft:Listen={GetRaftAddress(id)}",

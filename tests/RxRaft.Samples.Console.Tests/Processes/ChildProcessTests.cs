@@ -14,7 +14,7 @@ public sealed class ChildProcessTests : IDisposable
     {
         var address = new IPEndPoint(IPAddress.Loopback, FreePorts.GetPorts(1)[0]);
         var cluster = new NodeAddresses { [new(1)] = address };
-        var child = new ChildProcess(new(new NodeId(1), cluster, address, root), report: (_, _) => { });
+        var child = new ChildNode(new(new NodeId(1), cluster, address, root), report: (_, _) => { });
         var isDone = false;
         var reader = Task.Factory.StartNew(
             () =>
