@@ -38,9 +38,9 @@ public sealed class SurvivalTests(ITestOutputHelper output) : IAsyncDisposable
         await StartAsync(silos: 3);
         var paused = cluster.Remove(await cluster.GetLeaderAsync());
 
-        await paused.SendSignalAsync("STOP");
+        paused.SendSignal(Signals.Stop);
         await CheckAsync();
-        await paused.SendSignalAsync("CONT");
+        paused.SendSignal(Signals.Continue);
 
         Assert.NotEqual(0, await paused.WaitForExitAsync());
         await CheckAsync();

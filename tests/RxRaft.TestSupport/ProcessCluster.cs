@@ -3,6 +3,7 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.IO;
 using System.Linq;
+using System.Runtime.InteropServices;
 using System.Threading.Tasks;
 using CliWrap;
 
@@ -77,8 +78,8 @@ public class ProcessCluster : IDisposable
         if (Directory.Exists(GetPath(node))) Directory.Delete(GetPath(node), recursive: true);
     }
 
-    /// <inheritdoc cref="Programs.SendSignalAsync"/>
-    public Task SendSignalAsync(object node, string signal) => Programs.SendSignalAsync(signal, this[node].Id);
+    /// <inheritdoc cref="Signals.Send"/>
+    public void SendSignal(object node, PosixSignal signal) => Signals.Send(signal, this[node].Id);
 
     public virtual void Dispose()
     {

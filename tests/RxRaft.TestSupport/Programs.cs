@@ -30,9 +30,4 @@ public static class Programs
         while (await process.ReadLineAsync().ConfigureAwait(false) is { } line) output.Add(line);
         return string.Join('\n', output);
     }
-
-    /// <summary>Sends a POSIX signal to any process. .NET itself can send only SIGKILL.</summary>
-    /// <param name="signal">The name without SIG, such as TERM.</param>
-    public static Task SendSignalAsync(string signal, int processId) =>
-        Create("sh", "-c", $"kill -{signal} {processId}").RunAsync();       // the program 'kill' is not installed everywhere
 }

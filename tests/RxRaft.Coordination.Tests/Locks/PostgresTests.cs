@@ -40,7 +40,7 @@ public sealed class PostgresTests : IAsyncLifetime
         {
             await blocker.Database.ExecuteSqlAsync($"LOCK TABLE \"Invoices\"");
             await WaitUntilAsync("A waits for the lock", () => CountWaitingInserts() > 0);
-            await processes.SendSignalAsync("A", "STOP");
+            processes.SendSignal("A", Signals.Stop);
         }
 
         await ContinueAfterTakeoverAsync();
@@ -49,7 +49,7 @@ public sealed class PostgresTests : IAsyncLifetime
         for (var pauses = 0; db.Progress.Sum(row => row.Rejected) == 0; pauses++)
         {
             Assert.True(pauses < 5, "No write of A was rejected");
-            await processes.SendSignalAsync("A", "STOP");
+            processes.SendSignal("A", Signals.Stop);
             await ContinueAfterTakeoverAsync();
         }
 
@@ -65,7 +65,7 @@ public sealed class PostgresTests : IAsyncLifetime
         async Task ContinueAfterTakeoverAsync()
         {
             await WaitUntilAsync("B serves all queues", () => CountQueues("B") == QueueWorker.Queues);
-            await processes.SendSignalAsync("A", "CONT");
+            processes.SendSignal("A", Signals.Continue);
             await WaitUntilAsync("A has its share again", () => CountQueues("A") == 6);
         }
     }

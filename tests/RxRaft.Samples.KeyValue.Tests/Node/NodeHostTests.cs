@@ -18,7 +18,7 @@ public sealed class NodeHostTests
         await cluster.StartAsync(1, 2, 3);
         var leader   = await cluster.WaitForLeaderAsync(reportingNode: 1);
         var follower = leader % 3 + 1;
-        await cluster.SendSignalAsync(follower % 3 + 1, "KILL");    // so that WAIT 2 has to wait
+        cluster.SendSignal(follower % 3 + 1, Signals.Kill);    // so that WAIT 2 has to wait
         using var client = new TcpClient();
         await client.ConnectAsync("127.0.0.1", cluster.GetClientPort(leader));
         await using var stream = client.GetStream();
@@ -30,7 +30,7 @@ public sealed class NodeHostTests
         await stream.WriteAsync("GET k\r\nGET k\r\nWAIT 2 600000\r\n"u8.ToArray());
         var reply = $"${value.Length}\r\n{value}\r\n";
         Assert.Equal(reply + reply, await TextClient.ReadAsync(stream, 2 * reply.Length));
-        await cluster.SendSignalAsync(leader, "TERM");
+        cluster.SendSignal(leader, Signals.Terminate);
 
         Assert.Equal(":1\r\n", await TextClient.ReadAsync(stream, 1_000));      // then the connection is closed
         await cluster[leader].WaitForLine($"S{leader} stops and transfers leadership of T\\d+ to S{follower}");
@@ -76,7 +76,7 @@ public sealed class NodeHostTests
         await cluster.StartAsync(1, 2, 3);
         var leader = await cluster.WaitForLeaderAsync(reportingNode: 1);
 
-        await cluster.SendSignalAsync(leader, "TERM");
+        cluster.SendSignal(leader, Signals.Terminate);
         Assert.Equal(0, await cluster[leader].WaitForExit());
 
         Assert.StartsWith($"S{leader}: process ", Assert.Single(cluster[leader].GetLines()), StringComparison.Ordinal);

@@ -26,7 +26,7 @@ public sealed class ClusterProgramTests : IDisposable
             Assert.True(await client.GetDatabase().StringSetAsync("kept", "yes"));
 
             var nodes = lines.Select(line => Process.GetProcessById(int.Parse(line.Groups[1].Value))).ToList();
-            await Programs.SendSignalAsync("INT", program.Id);
+            Signals.Send(Signals.Interrupt, program.Id);
             Assert.Equal(0, await program.WaitForExit());
             Assert.All(nodes, node => Assert.True(node.WaitForExit(0)));
         }
@@ -59,7 +59,7 @@ public sealed class ClusterProgramTests : IDisposable
         var remainingNode = int.Parse((await program.WaitForLine(@"S2: process (\d+)")).Groups[1].Value);
         await program.WaitForLine("^ready$");
 
-        await Programs.SendSignalAsync("KILL", killedNode);
+        Signals.Send(Signals.Kill, killedNode);
         await program.WaitForLine($"S1: process {killedNode} exited with {Programs.KilledExitCode}");
         await using var client = await StoreCluster.ConnectToPortAsync(clientPort + 1);
         Assert.True(await client.GetDatabase().StringSetAsync("k", "v"));
@@ -100,7 +100,7 @@ public sealed class ClusterProgramTests : IDisposable
         // The program forwards only the standard error of its nodes.
         await program.WaitForLine("info: RxRaft.Node.*ElectionWon: Election won by S[123]");
         await program.WaitForLine("^ready$");
-        await Programs.SendSignalAsync("INT", program.Id);
+        Signals.Send(Signals.Interrupt, program.Id);
         Assert.Equal(0, await program.WaitForExit());
     }
 

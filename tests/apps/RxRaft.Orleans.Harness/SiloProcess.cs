@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace RxRaft.Orleans.Harness;
 
 /// <summary>A <see cref="SiloProgram"/> in its own process.</summary>
@@ -12,7 +14,7 @@ internal sealed class SiloProcess(string name, TestProcess process)
         return await process.ReadLineAsync().WaitAsync(Wait.Limit) ?? throw new IOException($"{Name} has ended");
     }
 
-    public Task SendSignalAsync(string signal) => Programs.SendSignalAsync(signal, process.Id);
+    public void SendSignal(PosixSignal signal) => Signals.Send(signal, process.Id);
 
     /// <summary>Begins a graceful shutdown.</summary>
     public void CloseInput() => process.CloseInput();

@@ -55,7 +55,7 @@ internal sealed class ShopProcesses(string program) : ProcessCluster
     /// <exception cref="DeployException">The process has failed.</exception>
     public async Task TerminateAsync(int process)
     {
-        await SendSignalAsync(process, "TERM");
+        SendSignal(process, Signals.Terminate);
         var code = await this[process].WaitForExit();
         if (code != 0) throw new DeployException($"Process {process} has ended with the code {code}");
     }

@@ -37,7 +37,7 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
         foreach (var candidates in new[] { clients, voters })
         {
             await DisturbAsync("Kill", candidates, KillAsync, RestartAsync);
-            await DisturbAsync("Pause", candidates, PauseAsync, ResumeAsync);
+            await DisturbAsync("Pause", candidates, victim => Do(() => Pause(victim)), victim => Do(() => Resume(victim)));
             await DisturbAsync("Cut off", candidates, victim => Do(() => firewall.CutOff(victim)), _ => Do(firewall.Heal));
         }
 
@@ -191,15 +191,15 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
 
     private Task RestartAsync(ServiceNode victim) => Do(() => Start(victim));
 
-    private Task PauseAsync(ServiceNode victim)
+    private void Pause(ServiceNode victim)
     {
         store.SetPaused($"{victim}", true);
-        return Programs.SendSignalAsync("STOP", victim.ProcessId);
+        Signals.Send(Signals.Stop, victim.ProcessId);
     }
 
-    private async Task ResumeAsync(ServiceNode victim)
+    private void Resume(ServiceNode victim)
     {
-        await Programs.SendSignalAsync("CONT", victim.ProcessId);
+        Signals.Send(Signals.Continue, victim.ProcessId);
         store.SetPaused($"{victim}", false);
     }
 
