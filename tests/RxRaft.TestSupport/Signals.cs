@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace RxRaft.TestSupport;
 
-/// <summary>POSIX signals for processes. On Windows, only <see cref="Kill"/> can be sent.</summary>
+/// <summary>POSIX signals for processes, on Linux and macOS.</summary>
 public static class Signals
 {
-    public static PosixSignal Kill => PosixSignal.SIGKILL;
+    public static PosixSignal Kill => OperatingSystem.IsWindows() ? throw new PlatformNotSupportedException() : PosixSignal.SIGKILL;
 
     public static PosixSignal Terminate => PosixSignal.SIGTERM;
 
