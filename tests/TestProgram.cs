@@ -1,4 +1,3 @@
-using System.Threading.Tasks;
 using Xunit.MicrosoftTestingPlatform;
 using Xunit.Runner.InProc.SystemConsole;
 
@@ -8,7 +7,7 @@ namespace RxRaft.TestSupport;
 internal static class TestProgram
 {
     /// <remarks>The options of Microsoft.Testing.Platform begin with two hyphens, and those of xunit's own runner with one.</remarks>
-    public static Task<int> RunAsync(string[] arguments) =>
+    public static System.Threading.Tasks.Task<int> RunAsync(string[] arguments) =>
         System.Array.Exists(arguments, argument => argument.StartsWith("--", StringComparison.Ordinal))
             ? TestPlatformTestFramework.RunAsync(arguments, extensionRegistration: (_, _) => { })
             : ConsoleRunner.Run(arguments);

@@ -36,7 +36,7 @@ internal readonly record struct RaftResult
     /// <summary>Returns the text of the value.</summary>
     public override string ToString() => $"{Value}";
 
-    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(RaftResult))]     // for ObjectSizes
+    [DynamicDependency(nameof(reference)), DynamicDependency(nameof(bits))]     // for ObjectSizes
     public static RaftResult Create<TCommand, TResult>(TResult value)
     {
         if (!FitsIntoBits<TResult>()) return new(value, typeof(TCommand).TypeHandle.Value);

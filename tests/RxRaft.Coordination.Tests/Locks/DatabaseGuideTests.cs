@@ -7,7 +7,6 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Reactive.Testing;
-using RxRaft.EntityFrameworkCore;
 using Fence = RxRaft.EntityFrameworkCore.Fence;
 
 namespace RxRaft.DistributedLock;

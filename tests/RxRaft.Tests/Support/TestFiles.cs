@@ -6,6 +6,7 @@ namespace RxRaft.Tests;
 internal static class TestFiles
 {
     /// <summary>Returns the full path of a source directory.</summary>
-    /// <param name="relativePath">The path relative to this project.</param>
-    public static string GetDirectory(string relativePath) => Path.Combine(SourceTree.Root, "tests", "RxRaft.Tests", "Testing", relativePath);
+    /// <param name="relativePath">The path relative to the folder <c>Testing</c> of this project.</param>
+    public static string GetDirectory(string relativePath) =>
+        Path.Combine(SourceTree.Root, "tests", "RxRaft.Tests", "Testing", relativePath);
 }

@@ -5,7 +5,7 @@ using System.Reactive.Linq;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using LanguageExt.ClassInstances;
-using Balances = System.Collections.Immutable.ImmutableDictionary<string, (long Balance, int Deposits)>;
+using AccountMap = System.Collections.Immutable.ImmutableDictionary<string, (long Balance, int Deposits)>;
 
 namespace RxRaft.Tests;
 
@@ -135,8 +135,8 @@ public sealed class StateIntegrityTests
     [Fact]
     public void Initial_state_that_is_read_back_differently_prevents_the_start() => Assert.Contains(
         "state has the comparer DelegateEqualityComparer (custom), which is not restored",
-        Assert.Throws<ArgumentException>(() => Start<Balances>(
-            new(Balances.Empty.WithComparers(EqualityComparer<string>.Create((_, _) => true, _ => 0)), (state, _, _) => state))).Message,
+        Assert.Throws<ArgumentException>(() => Start<AccountMap>(
+            new(AccountMap.Empty.WithComparers(EqualityComparer<string>.Create((_, _) => true, _ => 0)), (state, _, _) => state))).Message,
         StringComparison.Ordinal);
 
     [Fact]
@@ -163,7 +163,7 @@ public sealed class StateIntegrityTests
         Assert.Contains("create the ImmutableSortedSet with StringComparer.Ordinal", alarms[0].Message, StringComparison.Ordinal);
     }
 
-    private static Bank<Balances> CreateBank(JsonSerializerOptions? options = null) => new(Balances.Empty, (accounts, name, amount) =>
+    private static Bank<AccountMap> CreateBank(JsonSerializerOptions? options = null) => new(AccountMap.Empty, (accounts, name, amount) =>
     {
         var (balance, deposits) = accounts.GetValueOrDefault(name);
         return accounts.SetItem(name, (balance + amount, deposits + 1));
