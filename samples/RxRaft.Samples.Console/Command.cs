@@ -3,8 +3,6 @@ namespace RxRaft.Samples;
 /// <summary>A command of the command line, with its options.</summary>
 internal closed record Command
 {
-    private Command() { }
-
     /// <summary>Prints the help text.</summary>
     public sealed record Help(string Text) : Command;
 

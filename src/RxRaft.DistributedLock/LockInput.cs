@@ -3,8 +3,6 @@ namespace RxRaft.DistributedLock;
 /// <summary>The result of a <see cref="LockEffect"/>, and so the next input of a <see cref="LockAttempt"/>.</summary>
 internal closed record LockInput
 {
-    private LockInput() { }
-
     /// <summary>An effect without a result has ended, or the time of a wait is over.</summary>
     public sealed record Done : LockInput;
 
@@ -23,8 +21,6 @@ internal closed record LockInput
 /// <summary>What a <see cref="LockAttempt"/> does next. All times count from the start of the attempt.</summary>
 internal closed record LockEffect
 {
-    private LockEffect() { }
-
     /// <summary>Adds a new claim to the lease of the process, and waits until that is open.</summary>
     public sealed record AddClaim : LockEffect;
 

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace RxRaft.Architecture;
 
@@ -30,7 +31,7 @@ public sealed class UnionTests
 
         Assert.Empty(FindOpenings(typeof(Closed), types).Concat(FindOpenings(typeof(Of<>), types)));
         Assert.Equal(
-            ["Open has a constructor that is not private", "Unsealed is not sealed", "Outside is not nested in Open"],
+            ["Open is not closed", "Unsealed is not sealed", "Outside is not nested in Open"],
             FindOpenings(typeof(Open), types));
         Assert.Equal(["Bare has no case"], FindOpenings(typeof(Bare), types));
         Assert.Equal(["Closed", "Of`1", "Open", "Bare"], types.Where(IsUnion).Select(type => type.Name));
@@ -42,10 +43,10 @@ public sealed class UnionTests
 
     private static IEnumerable<string> FindOpenings(Type union, IReadOnlyCollection<Type> types)
     {
-        var constructors = union.GetConstructors(Instance).Where(constructor => !constructor.IsPrivate && !IsCopy(constructor));
+        string[] openings = union.IsDefined(typeof(IsClosedTypeAttribute), inherit: false) ? [] : [$"{union.Name} is not closed"];
         var cases = types.Where(type => BaseOf(type) == union).ToList();
 
-        return constructors.Select(_ => $"{union.Name} has a constructor that is not private")
+        return openings
             .Concat(cases.Where(type => !type.IsSealed).Select(type => $"{type.Name} is not sealed"))
             .Concat(cases.Where(type => type.DeclaringType != union).Select(type => $"{type.Name} is not nested in {union.Name}"))
             .Concat(cases.Count == 0 ? [$"{union.Name} has no case"] : []);
@@ -54,10 +55,6 @@ public sealed class UnionTests
     /// <summary>The base type; of a generic one, its definition.</summary>
     private static Type? BaseOf(Type type) =>
         type.BaseType is { IsGenericType: true } generic ? generic.GetGenericTypeDefinition() : type.BaseType;
-
-    /// <summary>Whether this is the copy constructor, which <c>with</c> calls.</summary>
-    private static bool IsCopy(ConstructorInfo constructor) =>
-        constructor.IsFamily && constructor.GetParameters() is [{ } only] && only.ParameterType == constructor.DeclaringType;
 
     private static IEnumerable<string> FindOtherInheritance(IEnumerable<Type> types)
     {
@@ -69,17 +66,13 @@ public sealed class UnionTests
                 .Select(type => $"{type.Name} is neither sealed, nor static, nor a union"));
     }
 
-    private abstract record Closed
+    private closed record Closed
     {
-        private Closed() { }
-
         internal sealed record Only : Closed;
     }
 
-    private abstract record Of<T>
+    private closed record Of<T>
     {
-        private Of() { }
-
         internal sealed record Only : Of<T>;
     }
 
@@ -92,10 +85,7 @@ public sealed class UnionTests
 
     private sealed record Further : Open.Unsealed;
 
-    private abstract record Bare
-    {
-        private Bare() { }
-    }
+    private closed record Bare;
 
     private sealed class Derived : List<int>;
 

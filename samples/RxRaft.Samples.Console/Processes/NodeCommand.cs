@@ -8,8 +8,6 @@ internal closed record NodeCommand
 {
     private const int MaxProposalCount = 10_000;
 
-    private NodeCommand() { }
-
     /// <summary>Proposes a number of commands, all at once. Each increments the counter by one.</summary>
     public sealed record Propose(int Count) : NodeCommand;
 

@@ -6,8 +6,6 @@ namespace RxRaft.Samples.KeyValue;
 /// <summary>How to execute a request.</summary>
 internal closed record CommandPlan
 {
-    private CommandPlan() { }
-
     /// <summary>A replicated change. Consecutive writes of a pipeline become one command of the log.</summary>
     /// <param name="CreateReply">Converts the result to the reply.</param>
     public sealed record Write(Change Change, Func<ChangeResult, Reply> CreateReply) : CommandPlan;

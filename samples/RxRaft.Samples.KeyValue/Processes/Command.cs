@@ -5,8 +5,6 @@ namespace RxRaft.Samples.KeyValue;
 /// <summary>What the command line selects.</summary>
 internal closed record Command
 {
-    private Command() { }
-
     public sealed record Help(string Text) : Command;
 
     public sealed record Cluster(ClusterOptions Options) : Command;

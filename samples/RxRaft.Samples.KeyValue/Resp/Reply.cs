@@ -3,8 +3,6 @@ namespace RxRaft.Samples.KeyValue;
 /// <summary>A reply to a client. The cases are the types of RESP.</summary>
 internal closed record Reply
 {
-    private Reply() { }
-
     /// <summary>A short text without line breaks.</summary>
     public sealed record SimpleString(string Text) : Reply;
 

@@ -3,8 +3,6 @@ namespace RxRaft.Samples.KeyValue;
 /// <summary>One change of the store, requested by one command of a client.</summary>
 internal closed record Change
 {
-    private Change() { }
-
     /// <summary>SET, SETNX, SETEX, GETSET.</summary>
     /// <param name="ReturnsOldValue">Whether the result is the value that the key had before.</param>
     public sealed record Set(Key Key, Bytes Value, SetCondition Condition, Lifetime Lifetime, bool ReturnsOldValue) : Change

@@ -3,8 +3,6 @@ namespace RxRaft.Samples.KeyValue;
 /// <summary>Result of one <see cref="Change"/>.</summary>
 internal closed record ChangeResult
 {
-    private ChangeResult() { }
-
     /// <summary>The change was applied and returns nothing else.</summary>
     public sealed record Ok : ChangeResult;
 

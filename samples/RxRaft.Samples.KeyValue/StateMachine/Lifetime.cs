@@ -3,8 +3,6 @@ namespace RxRaft.Samples.KeyValue;
 /// <summary>How long a key exists after a change.</summary>
 internal closed record Lifetime
 {
-    private Lifetime() { }
-
     public sealed record Forever : Lifetime;
 
     /// <summary>Keeps the deadline that the key has.</summary>

@@ -11,8 +11,6 @@ namespace RxRaft.Coordination;
 [Experimental("RXRAFT002")]
 public closed record LeaseCommand
 {
-    private LeaseCommand() { }
-
     /// <summary>Returns whether a remote client may propose this command. A client may only open, renew and close its own leases.</summary>
     /// <param name="isOwn">Says whether a <see cref="LeaseId.Holder"/> belongs to that client.</param>
     public bool IsAllowed(Func<Guid, bool> isOwn)

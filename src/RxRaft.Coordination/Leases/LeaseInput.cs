@@ -3,8 +3,6 @@ namespace RxRaft.Coordination;
 /// <summary>What happens to a <see cref="LeaseSchedule"/>. Leases and claims are named by their numbers.</summary>
 internal closed record LeaseInput
 {
-    private LeaseInput() { }
-
     /// <param name="NewLease">The number for a new lease, in case there is none.</param>
     public sealed record Added(long Claim, long NewLease) : LeaseInput;
 
@@ -42,8 +40,6 @@ internal closed record LeaseInput
 /// <summary>What a <see cref="LeaseSchedule"/> has decided.</summary>
 internal closed record LeaseEffect
 {
-    private LeaseEffect() { }
-
     public sealed record Open(long Lease, long SeenToken) : LeaseEffect;
 
     /// <summary>Lets the user of a claim propose the command that attaches it.</summary>

@@ -8,8 +8,6 @@ internal sealed record Setting(string Key, string? Value);
 /// <summary>A command of the <see cref="SettingsStateMachine"/>.</summary>
 internal closed record SettingsCommand : ICommand<SettingsState, SettingsResult>
 {
-    private SettingsCommand() { }
-
     /// <summary>The revision on which options have tried it. It is outdated after a later change of one of its top sections.</summary>
     public long CheckedRevision { get; init; } = long.MaxValue;
 

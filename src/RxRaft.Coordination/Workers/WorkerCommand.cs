@@ -6,8 +6,6 @@ namespace RxRaft.Coordination;
 /// <summary>A command of the <see cref="WorkerStateMachine"/>. Those of processes may be repeated, or arrive late.</summary>
 internal closed record WorkerCommand : ICommand<WorkerTable, WorkerResult>
 {
-    private WorkerCommand() { }
-
     public (WorkerTable State, WorkerResult Result) Apply(WorkerTable state, ApplyContext context) =>
         WorkerStateMachine.Instance.ApplyWithinLimits(state, this, context);
 

@@ -5,8 +5,6 @@ namespace RxRaft.Coordination;
 /// <summary>What happens to a <see cref="WorkerSchedule"/>. An epoch is one attempt to hold a lease.</summary>
 internal closed record WorkerInput
 {
-    private WorkerInput() { }
-
     public sealed record Tick : WorkerInput;
 
     public sealed record Joined(
@@ -51,8 +49,6 @@ internal sealed record Obstacle(string Problem, bool IsRefusal);
 /// <summary>What a <see cref="WorkerSchedule"/> has decided.</summary>
 internal closed record WorkerEffect
 {
-    private WorkerEffect() { }
-
     /// <summary>Holds a lease until it is lost, or the epoch ends.</summary>
     public sealed record HoldLease(int Epoch) : WorkerEffect;
 

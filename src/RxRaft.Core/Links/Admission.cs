@@ -6,8 +6,6 @@ namespace RxRaft.Links;
 /// <summary>What happens to the <see cref="Admission"/>. A later connection has a higher number.</summary>
 internal closed record AdmissionInput
 {
-    private AdmissionInput() { }
-
     public sealed record Tick : AdmissionInput;
 
     /// <summary>A new connection has come from the host with this IP address.</summary>
@@ -22,8 +20,6 @@ internal closed record AdmissionInput
 /// <summary>What the <see cref="Admission"/> wants done.</summary>
 internal closed record AdmissionEffect
 {
-    private AdmissionEffect() { }
-
     public sealed record ShakeHands(long Connection) : AdmissionEffect;
 
     public sealed record TimeOut(long Connection, string Reason) : AdmissionEffect;

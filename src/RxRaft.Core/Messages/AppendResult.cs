@@ -4,8 +4,6 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public closed record AppendResult
 {
-    private AppendResult() { }
-
     /// <summary>The follower's log contained the previous entry, and now contains the new ones.</summary>
     /// <param name="MatchIndex">
     /// Inclusive: the logs agree up to this index. The follower's log may contain later entries.

@@ -5,8 +5,6 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public closed record Reason
 {
-    private Reason() { }
-
     /// <summary>The node started with the state from its storage.</summary>
     public sealed record Started(NodeId Self, Term CurrentTerm, Option<NodeId> VotedFor, LogPosition LastLog) : Reason;
 

@@ -4,8 +4,6 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public closed record StepDownCause
 {
-    private StepDownCause() { }
-
     /// <summary>Another node has a newer term (§3.3).</summary>
     public sealed record NewerTerm(Term Term, NodeId From) : StepDownCause;
 

@@ -4,8 +4,6 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public closed record VoteRejectionCause
 {
-    private VoteRejectionCause() { }
-
     /// <summary>The candidate's term is older than the current term (§3.4).</summary>
     public sealed record StaleTerm(Term CurrentTerm) : VoteRejectionCause;
 

@@ -7,8 +7,6 @@ namespace RxRaft;
 /// <remarks>§4.1.</remarks>
 public closed record ClusterConfiguration
 {
-    private ClusterConfiguration() { }
-
     /// <summary>The usual configuration: a majority of the voters is a quorum.</summary>
     /// <param name="Voters">At least one.</param>
     /// <param name="Learners">

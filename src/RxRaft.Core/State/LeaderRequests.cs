@@ -52,8 +52,6 @@ public sealed record PendingReads(Round Round, LogIndex ReadIndex, Seq<ReadReque
 [Experimental("RXRAFT001")]
 public closed record ReadRequest
 {
-    private ReadRequest() { }
-
     /// <summary>A read by a client of the leader's own node.</summary>
     public sealed record Local(RequestId Request) : ReadRequest;
 

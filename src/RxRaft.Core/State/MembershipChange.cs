@@ -7,8 +7,6 @@ namespace RxRaft;
 /// <remarks>§4.</remarks>
 public closed record MembershipChange
 {
-    private MembershipChange() { }
-
     /// <summary>Adds a voter. A new node is a learner until it has caught up (§4.2.1).</summary>
     public sealed record Add(NodeId Node) : MembershipChange
     {

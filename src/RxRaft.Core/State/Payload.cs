@@ -7,8 +7,6 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public closed record Payload
 {
-    private Payload() { }
-
     /// <summary>The approximate size in bytes.</summary>
     public int Size => this switch
     {

@@ -5,8 +5,6 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public closed record Role
 {
-    private Role() { }
-
     /// <summary>The name in lower case, such as <c>pre-candidate</c>.</summary>
     internal string Name => this switch
     {

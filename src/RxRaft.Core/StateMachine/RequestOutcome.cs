@@ -9,8 +9,6 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public closed record RequestOutcome
 {
-    private RequestOutcome() { }
-
     /// <summary>The request succeeded: the membership change is committed, or the leadership has been transferred.</summary>
     public sealed record Done : RequestOutcome;
 
@@ -58,8 +56,6 @@ public closed record RequestOutcome
 [Experimental("RXRAFT001")]
 public closed record RequestOutcome<TResult>
 {
-    private RequestOutcome() { }
-
     /// <summary>The command is committed and has been applied exactly once.</summary>
     /// <param name="Result">The result that the state machine returned.</param>
     public sealed record Applied(TResult Result) : RequestOutcome<TResult>

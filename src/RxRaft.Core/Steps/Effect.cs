@@ -11,8 +11,6 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public closed record Effect
 {
-    private Effect() { }
-
     /// <summary>Whether the effect may start before earlier writes are durable.</summary>
     /// <remarks>§10.2.1: a leader may send entries to its followers while its own storage writes them.</remarks>
     public bool CanPrecedePersist => this is Send { Message: RaftMessage.AppendEntries } or SendSnapshotChunk;

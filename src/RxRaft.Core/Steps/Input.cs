@@ -7,8 +7,6 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public closed record Input
 {
-    private Input() { }
-
     /// <summary>When the node received the input, on its own clock. Never before the previous input.</summary>
     public MonotonicTime At { get; init; }
 

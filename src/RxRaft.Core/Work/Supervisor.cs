@@ -164,8 +164,6 @@ internal sealed record WorkHistory(int Failures, TimeSpan Delay);
 
 internal closed record WorkPhase
 {
-    private WorkPhase() { }
-
     public sealed record Idle : WorkPhase;
 
     public sealed record Running(MonotonicTime Since) : WorkPhase;
@@ -179,8 +177,6 @@ internal closed record WorkPhase
 
 internal closed record SupervisorInput
 {
-    private SupervisorInput() { }
-
     /// <summary>The lease is held, in place of any with another token.</summary>
     public sealed record Granted(long Token, WorkHistory? History = null) : SupervisorInput;
 

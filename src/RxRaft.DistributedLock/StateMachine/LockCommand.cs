@@ -6,8 +6,6 @@ namespace RxRaft.DistributedLock;
 /// <summary>A command of the <see cref="LockStateMachine"/>.</summary>
 internal closed record LockCommand : ICommand<LockTable, LockResult>
 {
-    private LockCommand() { }
-
     /// <summary>The highest fencing token that the sender has got, or 0. A cluster below it grants the sender nothing.</summary>
     public long SeenToken { get; init; }
 
@@ -41,8 +39,6 @@ internal closed record LockCommand : ICommand<LockTable, LockResult>
 /// <summary>The result of a <see cref="LockCommand"/>.</summary>
 internal closed record LockResult
 {
-    private LockResult() { }
-
     public sealed record Granted(long Token) : LockResult;
 
     public sealed record Queued : LockResult;

@@ -7,8 +7,6 @@ namespace RxRaft.Testing;
 [Experimental("RXRAFT001")]
 public closed record LinearizabilityResult<TCommand, TResult>
 {
-    private LinearizabilityResult() { }
-
     /// <summary>The history is linearizable.</summary>
     /// <param name="Order">
     /// An order that explains the history. It has all operations with a result. Operations with an unknown outcome are in it

@@ -4,8 +4,6 @@ namespace RxRaft.Testing;
 [Experimental("RXRAFT001")]
 public closed record OperationOutcome<TResult>
 {
-    private OperationOutcome() { }
-
     /// <summary>The client received a result, so the operation took effect before that time.</summary>
     /// <param name="Result">The result.</param>
     /// <param name="At">The time at which the client received it.</param>

@@ -5,8 +5,6 @@ namespace RxRaft.Storage;
 /// <summary>An operation that the storage thread executes, in the order of the requests.</summary>
 internal closed record StorageWorkItem
 {
-    private StorageWorkItem() { }
-
     /// <summary>Makes a change durable.</summary>
     public sealed record PersistChange(Effect.Persist Change, IObserver<Unit> Subscriber) : StorageWorkItem;
 

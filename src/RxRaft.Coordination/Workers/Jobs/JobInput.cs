@@ -5,8 +5,6 @@ namespace RxRaft.Coordination;
 /// <summary>What happens to a <see cref="JobState"/>.</summary>
 internal closed record JobInput
 {
-    private JobInput() { }
-
     public sealed record Tick : JobInput;
 
     /// <summary>The owner has no attempt running, and asks for one.</summary>
@@ -36,8 +34,6 @@ internal closed record JobInput
 [JsonDerivedType(typeof(Pause), "pause"), JsonDerivedType(typeof(Resume), "resume")]
 internal closed record JobAction
 {
-    private JobAction() { }
-
     public sealed record Run : JobAction;
 
     public sealed record Pause : JobAction;
@@ -52,8 +48,6 @@ internal closed record JobAction
 /// <summary>What a <see cref="JobState"/> has decided, besides its own change.</summary>
 internal closed record JobEffect
 {
-    private JobEffect() { }
-
     /// <summary>The history has a new record. If a command of a process has caused it, that process gets it in the answer.</summary>
     public sealed record Recorded(JobRecord Record) : JobEffect;
 

@@ -50,8 +50,6 @@ internal enum LinkOrigin
 /// <summary>The condition of a <see cref="ClientLink"/>.</summary>
 internal closed record LinkCondition
 {
-    private LinkCondition() { }
-
     /// <summary>Its first attempt has not ended.</summary>
     public sealed record Connecting : LinkCondition;
 

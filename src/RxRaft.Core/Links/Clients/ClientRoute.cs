@@ -6,8 +6,6 @@ namespace RxRaft.Links;
 /// <summary>What happens to a <see cref="ClientRoute"/>.</summary>
 internal closed record RouteInput
 {
-    private RouteInput() { }
-
     public sealed record Start(Seq<string> Addresses) : RouteInput;
 
     public sealed record Tick : RouteInput;
@@ -18,8 +16,6 @@ internal closed record RouteInput
 /// <summary>What a <see cref="ClientRoute"/> wants done.</summary>
 internal closed record RouteEffect
 {
-    private RouteEffect() { }
-
     /// <summary>Connects to an address, and reconnects until the link is removed.</summary>
     public sealed record AddLink(long Link, string Address) : RouteEffect;
 

@@ -5,8 +5,6 @@ namespace RxRaft.Links;
 /// <summary>What happens to the <see cref="Credits"/> of a client.</summary>
 internal closed record CreditInput
 {
-    private CreditInput() { }
-
     public sealed record Tick(Traffic Traffic) : CreditInput;
 
     /// <summary>Bytes have arrived. So many batches of replies had been sent by then.</summary>

@@ -3,8 +3,6 @@ namespace RxRaft.Links;
 /// <summary>What happens to a <see cref="FeedRoute"/>.</summary>
 internal closed record FeedInput
 {
-    private FeedInput() { }
-
     /// <summary>A tick, with the time at which a read of the node's connection has last ended within a frame.</summary>
     public sealed record Tick(MonotonicTime LastPartialFrameAt) : FeedInput;
 
@@ -30,8 +28,6 @@ internal closed record FeedInput
 /// <summary>What a <see cref="FeedRoute"/> wants done.</summary>
 internal closed record FeedEffect
 {
-    private FeedEffect() { }
-
     /// <summary>Subscribes after the last message that has arrived. With a cause, it asks the node for a reset.</summary>
     public sealed record Subscribe(long Link, Option<int> ResetCause, int Credit) : FeedEffect;
 

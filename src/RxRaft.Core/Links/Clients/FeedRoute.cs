@@ -7,8 +7,6 @@ namespace RxRaft.Links;
 /// <summary>The phases of a <see cref="FeedRoute"/>.</summary>
 internal closed record FeedPhase
 {
-    private FeedPhase() { }
-
     /// <summary>It chooses a node when this time has come, and the subscriber has read all messages.</summary>
     public sealed record BackingOff(MonotonicTime Until) : FeedPhase;
 

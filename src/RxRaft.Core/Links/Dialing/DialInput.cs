@@ -3,8 +3,6 @@ namespace RxRaft.Links;
 /// <summary>What happens to <see cref="Dialing"/>.</summary>
 internal closed record DialInput
 {
-    private DialInput() { }
-
     public sealed record Tick : DialInput;
 
     /// <summary>The owner needs one connection.</summary>
@@ -45,8 +43,6 @@ internal closed record DialInput
 /// <summary>What <see cref="Dialing"/> wants done.</summary>
 internal closed record DialEffect
 {
-    private DialEffect() { }
-
     public sealed record Resolve(HostAddress Name) : DialEffect;
 
     public sealed record Connect(SocketId Socket) : DialEffect;

@@ -5,8 +5,6 @@ namespace RxRaft.Links;
 /// <summary>What happens to an <see cref="InboundLink"/>.</summary>
 internal closed record InboundInput
 {
-    private InboundInput() { }
-
     public sealed record Tick(Traffic Traffic) : InboundInput;
 
     /// <summary>A read has ended within a frame. Not needed while <see cref="InboundLink.IsWatchingFrame"/>.</summary>
@@ -16,8 +14,6 @@ internal closed record InboundInput
 /// <summary>What an <see cref="InboundLink"/> wants done.</summary>
 internal closed record InboundEffect
 {
-    private InboundEffect() { }
-
     /// <summary>Tells the peer that its bytes arrive. The link is busy if heartbeats wait behind a long frame.</summary>
     public sealed record Pong(bool IsBusy) : InboundEffect;
 

@@ -3,8 +3,6 @@ namespace RxRaft.Links;
 /// <summary>What happens to a <see cref="PeerLink"/>. All traffic is that of the current connection.</summary>
 internal closed record LinkInput
 {
-    private LinkInput() { }
-
     public sealed record Tick(Traffic Traffic) : LinkInput;
 
     /// <summary>A new connection has completed its handshake.</summary>
@@ -30,8 +28,6 @@ internal closed record LinkInput
 /// <summary>What a <see cref="PeerLink"/> wants done.</summary>
 internal closed record LinkEffect
 {
-    private LinkEffect() { }
-
     public sealed record Dial(DialInput Input) : LinkEffect;
 
     public sealed record Ping : LinkEffect;

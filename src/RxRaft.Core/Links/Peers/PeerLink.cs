@@ -8,8 +8,6 @@ namespace RxRaft.Links;
 /// <summary>The phases of a <see cref="PeerLink"/>.</summary>
 internal closed record LinkPhase
 {
-    private LinkPhase() { }
-
     /// <summary>There is no connection, and the link dials.</summary>
     public sealed record Down : LinkPhase;
 

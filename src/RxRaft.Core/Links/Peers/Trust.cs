@@ -3,8 +3,6 @@ namespace RxRaft.Links;
 /// <summary>What has become of the certificates of a connection since its handshake. TLS itself never checks them again.</summary>
 internal closed record Trust
 {
-    private Trust() { }
-
     public sealed record Current : Trust;
 
     /// <summary>This side has newer certificates, which still trust the other side.</summary>

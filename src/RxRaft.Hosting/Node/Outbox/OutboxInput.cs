@@ -13,8 +13,6 @@ internal sealed record OutboxInput<T>(OutboxEvent Event, OutboxView<T> View);
 /// <summary>The cause of a step of an <see cref="OutboxSchedule{T}"/>.</summary>
 internal closed record OutboxEvent
 {
-    private OutboxEvent() { }
-
     /// <summary>The deadline has come, or the state may have another outbox.</summary>
     public sealed record Tick : OutboxEvent;
 
@@ -38,8 +36,6 @@ internal closed record OutboxEvent
 /// <summary>What an <see cref="OutboxSchedule{T}"/> has decided.</summary>
 internal closed record OutboxEffect<T>
 {
-    private OutboxEffect() { }
-
     /// <summary>Its end must become an <see cref="OutboxEvent.AttemptEnded"/>.</summary>
     public sealed record Start(OutboxAttempt<T> Attempt) : OutboxEffect<T>;
 

@@ -10,8 +10,6 @@ namespace RxRaft.Transport;
 [Experimental("RXRAFT001")]
 public closed record TransportEvent
 {
-    private TransportEvent() { }
-
     /// <summary>
     /// The handshake succeeded, and messages can be sent in one direction. Both nodes raise this event for the same
     /// connection, so that a pair of nodes raises four of them in total.

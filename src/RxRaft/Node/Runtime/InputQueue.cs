@@ -196,8 +196,6 @@ internal sealed class InputQueue(IScheduler scheduler)
 
     private closed record Item
     {
-        private Item() { }
-
         public sealed record Single(Input Input) : Item;
 
         /// <summary>The messages from one read of a connection. Its thread pauses while too many of its reads wait.</summary>

@@ -6,8 +6,6 @@ namespace RxRaft;
 /// <summary>Work for a node's state machine. Work items are processed in order.</summary>
 internal closed record StateMachineWorkItem
 {
-    private StateMachineWorkItem() { }
-
     /// <summary>Applies committed entries, and answers the requests among them that were made at this node.</summary>
     public sealed record Apply(LogEntries Entries, bool HoldsResults = false) : StateMachineWorkItem;
 

@@ -4,8 +4,6 @@ namespace RxRaft;
 /// <typeparam name="TState">The state of the state machine.</typeparam>
 public closed record FeedItem<TState>
 {
-    private FeedItem() { }
-
     /// <summary>A subscription that starts after this position continues with what follows this item.</summary>
     public FeedPosition Position { get; init; }
 

@@ -3,8 +3,6 @@ namespace RxRaft.Storage;
 /// <summary>A record of the log. Each frame contains one or more records.</summary>
 internal closed record LogRecord
 {
-    private LogRecord() { }
-
     /// <summary>The state at the start of a segment, without entries. It allows the segments before it to be deleted.</summary>
     public sealed record Checkpoint(LogSummary Summary) : LogRecord;
 

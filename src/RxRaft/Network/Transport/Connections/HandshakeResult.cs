@@ -3,8 +3,6 @@ namespace RxRaft.Transport;
 /// <summary>The decision of a node about an inbound connection.</summary>
 internal closed record HandshakeResult
 {
-    private HandshakeResult() { }
-
     /// <summary>The peer may send messages.</summary>
     public sealed record Accepted(NodeId Peer) : HandshakeResult;
 

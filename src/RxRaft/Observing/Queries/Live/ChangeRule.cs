@@ -7,8 +7,6 @@ internal closed record ChangeRule
 {
     private static readonly object KeyOfAll = new();
 
-    private ChangeRule() { }
-
     /// <summary>Returns the key of an argument of the query.</summary>
     public Func<object?, object?> GetKey { get; init; } = static argument => argument;
 
