@@ -1,6 +1,5 @@
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace RxRaft;
@@ -199,9 +198,8 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     object IReplicatedMachine<TState>.ReadCommand(ReadOnlyMemory<byte> bytes) => CommandSerializer.Deserialize(bytes);
 
-    // The command comes from ReadCommand. A checked cast would search the interfaces of its class for each entry.
     (TState State, RaftResult Result) IReplicatedMachine<TState>.ApplyCommand(TState state, object command, ApplyContext context) =>
-        ApplyInvariantly(state, Unsafe.As<ICommand<TState>>(command), context);
+        ApplyInvariantly(state, (ICommand<TState>)command, context);
 
     (TState State, RaftResult Result) IStateMachine<TState>.Apply(TState state, ICommand<TState> command, ApplyContext context) =>
         ApplyInvariantly(state, command, context);
