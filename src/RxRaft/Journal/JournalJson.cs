@@ -43,7 +43,7 @@ internal static class JournalJson
 
     public static JsonSerializerOptions CreateOptions(IJsonTypeInfoResolver contracts) => new()
     {
-        TypeInfoResolver = contracts.WithAddedModifier(RequireStoredProperties).WithAddedModifier(RemoveBinaryCases),
+        TypeInfoResolver = contracts.WithAddedModifier(RequireStoredProperties).WithAddedModifier(RemoveEncodedCases),
         Converters = { new LanguageExtConverters(), new LogConverter(), new ConfigurationConverter() },
         IncludeFields = true,       // for tuples
         InferClosedTypePolymorphism = true,     // the cases of a union, such as Role, are stored under their names
@@ -58,9 +58,10 @@ internal static class JournalJson
         foreach (var property in contract.Properties) property.IsRequired = property.ShouldSerialize is null;
     }
 
-    /// <summary>Removes the frequent inputs, which <see cref="StepWriter"/> encodes itself.</summary>
-    private static void RemoveBinaryCases(JsonTypeInfo contract)
+    /// <summary>Removes the cases that a converter encodes, and the frequent inputs, which <see cref="StepWriter"/> does.</summary>
+    private static void RemoveEncodedCases(JsonTypeInfo contract)
     {
+        if (contract.Kind != JsonTypeInfoKind.Object) contract.PolymorphismOptions = null;
         if (contract.PolymorphismOptions?.DerivedTypes is not { } cases) return;
 
         foreach (var binary in cases.Where(listed => StepWriter.IsBinary(listed.DerivedType)).ToList()) cases.Remove(binary);

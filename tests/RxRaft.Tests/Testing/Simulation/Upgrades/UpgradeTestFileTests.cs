@@ -66,7 +66,7 @@ public sealed class UpgradeTestFileTests : RecordingTestBase
     {
         var failure = Assert.Throws<PropertyViolationException>(() => UpgradeTest.Run(Pay(new()), "absent"));
 
-        Assert.Contains(Path.Combine(TestFiles.GetDirectory("absent"), "main.level-1.json"), failure.Message);
+        Assert.Contains(Path.Combine(SourceTree.Root, "tests", "RxRaft.Tests", "absent", "main.level-1.json"), failure.Message);
     }
 
     [Fact]
