@@ -39,8 +39,11 @@ internal sealed class FaultInjector : IFaultRun
 
     public IOperator Operator => hastyOperator;
 
-    /// <summary>The steps of <see cref="Faults.Upgrade"/>. It is finished with the faults. Null unless the plan has that fault.</summary>
+    /// <summary>The steps of <see cref="Faults.Upgrade"/>. Null unless the plan has that fault.</summary>
     public FeatureUpgrade? Upgrade { get => hastyOperator.FeatureUpgrade; init => hastyOperator.FeatureUpgrade = value; }
+
+    /// <summary>The <see cref="Upgrade"/> if it was finished, so that its level must rise. A shortened plan may leave that out.</summary>
+    public FeatureUpgrade? FinishedUpgrade { get; private set; }
 
     /// <summary>Whether the snapshot of any node is damaged.</summary>
     public bool HasDamagedSnapshot => nodes.Members.Exists(node => node.Storage.IsSnapshotDamaged);
@@ -60,8 +63,9 @@ internal sealed class FaultInjector : IFaultRun
 
         // A crash at the end of a write may still be pending: the node may be paused, or have a slow clock.
         cluster.TryRunUntil(current => !current.HasPendingCrash, TimeSpan.FromSeconds(5));
-        if (kinds.Has(Faults.LibraryUpgrade)) FinishLibraryUpgrade();
-        Upgrade?.Finish();
+        if (kinds.Has(Faults.LibraryUpgrade) && BeginRestIfKept(Faults.LibraryUpgrade)) FinishLibraryUpgrade();
+        FinishedUpgrade = Upgrade is not null && BeginRestIfKept(Faults.Upgrade) ? Upgrade : null;
+        FinishedUpgrade?.Finish();
         cluster.Start();
     }
 
@@ -114,6 +118,16 @@ internal sealed class FaultInjector : IFaultRun
 
         if (!begun.Contains(planned)) begun.Add(planned);
         Begin(planned, target, random);
+    }
+
+    private bool BeginRestIfKept(Fault upgrade)
+    {
+        var rest = planner.AddRest(upgrade);
+        if (!IsKept(rest)) return false;
+
+        begun.Add(rest);
+        nodes.Trace.Add($"{upgrade} of the remaining nodes");
+        return true;
     }
 
     private void FinishLibraryUpgrade()

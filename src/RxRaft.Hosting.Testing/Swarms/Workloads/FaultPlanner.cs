@@ -69,6 +69,9 @@ internal sealed class FaultPlanner(SeededRandom random)
         return steps;
     }
 
+    /// <summary>Adds the rest of an upgrade, which follows the last step. It restarts nodes, so it counts as a fault.</summary>
+    public PlannedFault AddRest(Fault upgrade) => AddFault(upgrade, TimeSpan.Zero);
+
     private Strike DrawStrike(Choice choice) => new(
         AddFault(choice.Fault, random.NextBetween(TimeSpan.Zero, TimeSpan.FromSeconds(choice.MaxSeconds))),
         IsForLeader: random.NextBool(choice.LeaderProbability),

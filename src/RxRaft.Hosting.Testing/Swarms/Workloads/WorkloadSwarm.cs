@@ -147,6 +147,7 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
         };
         var repeated = recorded.Run(result.Seed, journal.Attach);
         if (repeated.Failure is null) return WithoutFile("the simulation passed when it was repeated");
+        if (repeated.Failure.Kind != result.Failure!.Kind) return WithoutFile($"the repetition failed with {repeated.Failure.Kind}");
 
         try
         {
@@ -189,7 +190,8 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
             faultInjector.RecoverLostStorage(snapshotLimit);
             workload.IsPaused = false;
 
-            if (plan.SerializerLossProbability == 0 && faultInjector.Upgrade is { } upgrade)        // otherwise dry runs may have failed
+            // A serializer that loses data may have failed the dry runs.
+            if (plan.SerializerLossProbability == 0 && faultInjector.FinishedUpgrade is { } upgrade)
                 cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level");
             cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, snapshotLimit, "repair of the damaged snapshot");
             new DistantTimers<TState>(cluster.Cluster, workload, plan, faultInjector).Reach();

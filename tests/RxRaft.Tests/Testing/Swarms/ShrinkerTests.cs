@@ -1,3 +1,4 @@
+using System.IO;
 using System.Linq;
 
 namespace RxRaft.Tests;
@@ -13,6 +14,41 @@ public sealed class ShrinkerTests
         Assert.Empty(shrunk.Smallest.Begun);
         Assert.StartsWith(
             "Seed 1 breaks \"Durable before sent\". The rule breaks even without faults:", shrunk.Explanation, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Plan_without_faults_upgrades_no_node()
+    {
+        var seeds = Enumerable.Range(1, 200).Select(seed => (ulong)seed).Where(HasUpgrade).Take(6).ToList();
+        Assert.NotEmpty(seeds);
+        Assert.All(seeds, seed =>
+        {
+            var crashes = 0;
+            var result = KeyValueSwarm.Test.KeepOnly([]).Run(
+                seed, cluster => cluster.Events.Subscribe(happened => crashes += happened is SimulationEvent.Crashed ? 1 : 0));
+
+            Assert.Null(result.Failure);
+            Assert.Equal(0, crashes);
+        });
+
+        static bool HasUpgrade(ulong seed) =>
+            KeyValueSwarm.Test.CreatePlan(seed).Kinds is var kinds && (kinds.Has(Faults.Upgrade) || kinds.Has(Faults.LibraryUpgrade));
+    }
+
+    [Fact]
+    public void Repetition_with_another_failure_leaves_no_file()
+    {
+        var runCount = 0;
+        var swarm = KeyValueSwarm.Test with
+        {
+            AlgorithmFactory = () => runCount++ == 0 ? Defects.ReplyBeforePersisting : (_, _) => throw new FormatException("other"),
+            FailureDirectory = Path.GetTempPath(),
+        };
+
+        var result = swarm.Run(1);
+
+        Assert.Null(result.FailureFile);
+        Assert.Contains("No file was written: the repetition failed with", result.Failure!.Detail, StringComparison.Ordinal);
     }
 
     [Fact]
