@@ -6,7 +6,7 @@ namespace RxRaft.Samples.KeyValue;
 
 /// <summary>SCAN and KEYS.</summary>
 /// <remarks>
-/// Keys are sorted by their hashes, and the cursor is the hash of the next key. So a key that exists during the whole scan is
+/// Keys are sorted by their hashes, and the cursor is half the hash of the next key. So a key that exists during the whole scan is
 /// returned exactly once, even if other keys are added or removed, and if the calls go to different nodes.
 /// </remarks>
 internal static class ScanCommands
@@ -55,16 +55,16 @@ internal static class ScanCommands
     private static int LimitCount(long count) =>
         count < 1 ? throw BadRequestException.Syntax : (int)Math.Min(count, MaxCount);
 
-    /// <summary>Reads keys from the cursor on. A page contains all keys with the same hash, so that no key is in two pages.</summary>
+    /// <summary>Reads keys from the cursor on. A page contains all keys with the same cursor, so that no key is in two pages.</summary>
     private static Reply.Array ReadPage(Store store, ulong cursor, Options options)
     {
         var names = new List<Reply>();
-        var next  = store.SortedKeys.FindExactOrSuccessor(Key.FirstWithHash(cursor));
+        var next  = store.SortedKeys.FindExactOrSuccessor(Key.FirstWithCursor(cursor));
         for (var visited = 0; next.Case is Key key; next = store.SortedKeys.FindSuccessor(key), visited++)
         {
-            if (visited >= options.Count && key.Hash != cursor) return CreatePageReply(key.Hash, names);
+            if (visited >= options.Count && key.Cursor != cursor) return CreatePageReply(key.Cursor, names);
 
-            cursor = key.Hash;
+            cursor = key.Cursor;
             if (!store.Values[key].HasExpired(store.Now) && options.IncludesStrings
                 && options.Pattern.ForAll(pattern => GlobPattern.Matches(pattern.Span, key.Name.Span)))
                 names.Add(new Reply.BulkString(key.Name));

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace RxRaft.Samples.KeyValue;
 
-/// <summary>A key. Keys are ordered by their hash, which is the cursor of SCAN, and then by their bytes.</summary>
+/// <summary>A key. Keys are ordered by their hash, which gives the cursor of SCAN, and then by their bytes.</summary>
 internal readonly struct Key : IEquatable<Key>, IComparable<Key>
 {
     /// <summary>
@@ -17,13 +17,15 @@ internal readonly struct Key : IEquatable<Key>, IComparable<Key>
 
     public Bytes Name { get; }
 
-    /// <summary>Never 0, which is the cursor at the begin and at the end of a SCAN.</summary>
     public ulong Hash { get; }
+
+    /// <summary>The place in a SCAN. It has only 63 bits, because StackExchange.Redis reads a cursor as a signed number.</summary>
+    public ulong Cursor => Hash / 2;
 
     public static Key FromText(string text) => new(Bytes.FromText(text));
 
-    /// <summary>The lower bound of all keys with this hash.</summary>
-    public static Key FirstWithHash(ulong hash) => new(Bytes.Empty, hash);
+    /// <summary>The lower bound of all keys with this cursor.</summary>
+    public static Key FirstWithCursor(ulong cursor) => new(Bytes.Empty, 2 * Math.Min(cursor, long.MaxValue));
 
     /// <inheritdoc cref="Bytes.Copy"/>
     public Key Copy() => new(Name.Copy(), Hash);

@@ -25,6 +25,16 @@ public sealed class ScanCommandsTests
         }, iter: 200);
 
     [Fact]
+    public void Cursor_is_a_signed_number()
+    {
+        var store = Enumerable.Range(0, 100).Aggregate(Store.Empty, (current, i) => Add(current, $"{i}key"));
+
+        var lastCursor = Assert.IsType<Reply.Array>(store.Read("SCAN 0 COUNT 99")).Items[0].Format();
+
+        Assert.InRange(long.Parse(lastCursor), long.MaxValue / 2, long.MaxValue);
+    }
+
+    [Fact]
     public void Scan_applies_filters_and_skips_expired_keys()
     {
         var store = Seq("a1", "a2", "b1").Fold(Store.Empty with { Now = 5 }, (current, name) =>

@@ -5,7 +5,7 @@ namespace RxRaft.Samples.KeyValue;
 
 public sealed class KeyTests
 {
-    /// <remarks>SCAN returns hashes as cursors, and the store is sorted by them.</remarks>
+    /// <remarks>The cursors of SCAN come from hashes, and the store is sorted by them.</remarks>
     [Fact]
     public void Hash_of_a_key_does_not_change_between_versions()
     {
