@@ -58,7 +58,9 @@ internal class ReversedTrieNode : DispatchProxy
         public Type? FindKeyType(FieldInfo field) =>
             field.Name == "Root" && IsTrie(field.DeclaringType) ? field.DeclaringType!.GenericTypeArguments[1] : null;
 
-        public object Reorder(Type nodeType, object root, HashOrder order) => Wrap(nodeType, root, order);
+        /// <remarks>In a browser, the trimmer can then remove the generator of proxies from the download.</remarks>
+        public object Reorder(Type nodeType, object root, HashOrder order) =>
+            OperatingSystem.IsBrowser() ? root : Wrap(nodeType, root, order);
 
         public object? FindOriginal(object value) => (value as ReversedTrieNode)?.Inner;
     }
