@@ -31,8 +31,9 @@ public sealed class ShrinkerTests
             Assert.Equal(0, crashes);
         });
 
-        static bool HasUpgrade(ulong seed) =>
-            KeyValueSwarm.Test.CreatePlan(seed).Kinds is var kinds && (kinds.Has(Faults.Upgrade) || kinds.Has(Faults.LibraryUpgrade));
+        // The final check of slow disks crashes a leader.
+        static bool HasUpgrade(ulong seed) => KeyValueSwarm.Test.CreatePlan(seed).Kinds is var kinds
+            && kinds.HasAny(Faults.Upgrade, Faults.LibraryUpgrade) && !kinds.Has(Faults.SlowDisk);
     }
 
     [Fact]
@@ -47,7 +48,7 @@ public sealed class ShrinkerTests
 
         var result = swarm.Run(1);
 
-        Assert.Null(result.FailureFile);
+        Assert.True(result.FailureFile.IsNone);
         Assert.Contains("No file was written: the repetition failed with", result.Failure!.Detail, StringComparison.Ordinal);
     }
 
