@@ -13,7 +13,7 @@ internal sealed record FaultStep(Strike? Strike, TimeSpan Length, TimeSpan Reque
 }
 
 /// <summary>A fault, and how its nodes are chosen when it begins.</summary>
-/// <param name="IsForLeader">Whether it hits the leader of that moment, or nobody if there is none. Otherwise it hits any node.</param>
+/// <param name="IsForLeader">Whether it hits the current leader, and is left out if there is none. Otherwise it hits any node.</param>
 /// <param name="Share">The chance of each other node to get the fault at the same time.</param>
 /// <param name="Delay">For how long the rest of the step waits if the fault is aimed at the node that leads.</param>
 internal sealed record Strike(PlannedFault Planned, bool IsForLeader, double Share, TimeSpan Delay);
