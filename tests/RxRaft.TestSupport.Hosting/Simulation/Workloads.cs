@@ -19,6 +19,7 @@ internal static class Workloads
             Model    = new KeyValueWorkloadModel(),
             QueryFor = command => command is KeyValueCommand.Get(var key) ? state => state.Find(key) : null,
             FinalCommands = [.. Keys.Map(key => new KeyValueCommand.Get(key))],
+            ToleratesTinyCommandLimit = true,
         };
 
     private static KeyValueCommand GenerateCommand(SeededRandom random, int number, StringMap state)

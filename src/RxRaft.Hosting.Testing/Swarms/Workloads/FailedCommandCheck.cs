@@ -3,17 +3,19 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>Notices a command that throws although no client gets its exception, such as the command of a timer.</summary>
-internal sealed class FailedCommandCheck : IDisposable
+/// <summary>Notices a command that throws, also if no client gets its exception, as with the command of a timer.</summary>
+internal sealed class FailedCommandCheck
 {
-    private readonly IDisposable subscription;
+    private readonly Func<LogIndex, string?> findStackTrace;
 
-    public FailedCommandCheck(SimulatedCluster cluster) => subscription = cluster.Events.Subscribe(OnEvent);
+    public FailedCommandCheck(SimulatedCluster cluster, Func<LogIndex, string?> findStackTrace)
+    {
+        this.findStackTrace = findStackTrace;
+        cluster.Events.Subscribe(OnEvent);
+    }
 
     /// <summary>Describes the first such command.</summary>
     public Option<SimulationFailure> Failure { get; private set; }
-
-    public void Dispose() => subscription.Dispose();
 
     private void OnEvent(SimulationEvent happened)
     {
@@ -21,8 +23,11 @@ internal sealed class FailedCommandCheck : IDisposable
 
         foreach (var reason in step.Transition.Reasons)
         {
-            if (reason is Reason.CommandFailed failed && !failed.Problem.Contains(nameof(ChangedRuleException), StringComparison.Ordinal))
-                Failure = new SimulationFailure(nameof(CommandFailedException), $"The command at {failed.Index} threw {failed.Problem}");
+            if (reason is not Reason.CommandFailed(var index, var problem)) continue;
+            if (problem.Contains(nameof(ChangedRuleException), StringComparison.Ordinal)) continue;
+
+            var detail = $"The command at {index} threw {problem}\n{findStackTrace(index)}";
+            Failure |= new SimulationFailure(nameof(CommandFailedException), detail.TrimEnd());
         }
     }
 }

@@ -29,6 +29,9 @@ internal sealed class FaultInjector : IFaultRun
     /// <summary>Selects the faults of the plan that take place. By default all.</summary>
     public Predicate<PlannedFault> IsKept { get; init; } = _ => true;
 
+    /// <summary>Whether the simulation has broken a rule, so that the remaining steps are left out. By default never.</summary>
+    public Func<bool> HasFailed { get; init; } = () => false;
+
     /// <summary>The faults that have been drawn so far, and are kept.</summary>
     public IReadOnlyList<PlannedFault> Plan => [.. planner.Plan.Where(planned => IsKept(planned))];
 
@@ -42,9 +45,6 @@ internal sealed class FaultInjector : IFaultRun
     /// <summary>The steps of <see cref="Faults.Upgrade"/>. Null unless the plan has that fault.</summary>
     public FeatureUpgrade? Upgrade { get => hastyOperator.FeatureUpgrade; init => hastyOperator.FeatureUpgrade = value; }
 
-    /// <summary>The <see cref="Upgrade"/> if it was finished, so that its level must rise. A shortened plan may leave that out.</summary>
-    public FeatureUpgrade? FinishedUpgrade { get; private set; }
-
     /// <summary>Whether the snapshot of any node is damaged.</summary>
     public bool HasDamagedSnapshot => nodes.Members.Exists(node => node.Storage.IsSnapshotDamaged);
 
@@ -52,7 +52,10 @@ internal sealed class FaultInjector : IFaultRun
     public void Inject(int stepCount) => Inject(stepCount, kinds);
 
     /// <summary>Like <see cref="Inject(int)"/>, with only some of the kinds of faults.</summary>
-    public void Inject(int stepCount, FaultSet allowed) => planner.DrawSteps(stepCount, allowed).ForEach(Play);
+    public void Inject(int stepCount, FaultSet allowed)
+    {
+        foreach (var step in planner.DrawSteps(stepCount, allowed).TakeWhile(_ => !HasFailed())) Play(step);
+    }
 
     /// <summary>Ends all faults: the network is reliable from now on, all links are up, and all nodes run.</summary>
     public void StopFaults()
@@ -63,9 +66,8 @@ internal sealed class FaultInjector : IFaultRun
 
         // A crash at the end of a write may still be pending: the node may be paused, or have a slow clock.
         cluster.TryRunUntil(current => !current.HasPendingCrash, TimeSpan.FromSeconds(5));
-        if (kinds.Has(Faults.LibraryUpgrade) && BeginRestIfKept(Faults.LibraryUpgrade)) FinishLibraryUpgrade();
-        FinishedUpgrade = Upgrade is not null && BeginRestIfKept(Faults.Upgrade) ? Upgrade : null;
-        FinishedUpgrade?.Finish();
+        if (kinds.Has(Faults.LibraryUpgrade) && BeginRestIfKept(Faults.LibraryUpgrade) is { } rest) FinishLibraryUpgrade(rest);
+        if (Upgrade is not null && BeginRestIfKept(Faults.Upgrade) is not null) Upgrade.Finish();
         cluster.Start();
     }
 
@@ -120,19 +122,18 @@ internal sealed class FaultInjector : IFaultRun
         Begin(planned, target, random);
     }
 
-    private bool BeginRestIfKept(Fault upgrade)
+    private PlannedFault? BeginRestIfKept(Fault upgrade)
     {
         var rest = planner.AddRest(upgrade);
-        if (!IsKept(rest)) return false;
+        if (!IsKept(rest)) return null;
 
         begun.Add(rest);
         nodes.Trace.Add($"{upgrade} of the remaining nodes");
-        return true;
+        return rest;
     }
 
-    private void FinishLibraryUpgrade()
+    private void FinishLibraryUpgrade(PlannedFault rest)
     {
-        var rest = new PlannedFault(Faults.LibraryUpgrade, At: default, Duration: TimeSpan.Zero, cluster.Seed);
         while (nodes.Members.Exists(node => !node.HasNextLibrary)) Begin(rest, target: null, new(rest.Seed));
     }
 

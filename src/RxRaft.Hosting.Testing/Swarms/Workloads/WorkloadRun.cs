@@ -11,7 +11,7 @@ internal static class WorkloadRun
             cluster = created;
             if (log is not null) Transcript.Describe(created).Subscribe(log);
         });
-        var file = result.FailureFile.Match(path => $"\nThe playground opens {path}", "");
+        var file = result.FailureFile.Match(path => $"\nThe playground opens the simulation with all its faults: {path}", "");
         return new(Explain, RepeatWithout)
         {
             Failures = result.Failure is { } found ? [Convert(found)] : [],

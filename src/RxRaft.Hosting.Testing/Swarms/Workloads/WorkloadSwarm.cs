@@ -1,6 +1,4 @@
 using System.IO;
-using System.Reactive.Concurrency;
-using LanguageExt;
 using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
@@ -10,12 +8,7 @@ namespace RxRaft.Testing;
 /// clients.
 /// </summary>
 /// <param name="Definition">The state machine and the commands of its clients.</param>
-/// <remarks>
-/// Each simulation first injects faults and checks the safety properties. Then the faults end, and the cluster must recover in time
-/// (liveness). Finally the results of all clients must be linearizable, no command may have been applied twice or in spite of a
-/// rejection, and streams of commands must have kept their order. Some seeds upgrade the nodes to an imitated next version of the state
-/// machine. A simulation uses one thread and is independent of others, so several can run in parallel.
-/// </remarks>
+/// <remarks>A simulation uses one thread and is independent of others, so several can run in parallel.</remarks>
 internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
 {
     /// <summary>
@@ -69,71 +62,25 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
         }
     }
 
-    /// <summary>Some plans give nodes a tiny limit for commands. It is dropped if such a leader could not serve this workload.</summary>
     public SwarmPlan CreatePlan(ulong seed)
     {
-        var (plan, random) = (SwarmPlan.FromSeed(seed), new SeededRandom(seed));
-        plan = plan with { Kinds = plan.Kinds.Intersect(AllowedFaults) };
-        var limit = plan.Options.Configuration.MemberSet.TryAddRange(plan.Options.NewMembers).AsEnumerable()
-            .Min(node => plan.Options.CustomizeProtocol(node, plan.Options.Protocol).Limits.MaxCommandBytes);
-        var samples = Enumerable.Range(1, 100).Select(n => Definition.GenerateCommand(random, n, Definition.StateMachine.InitialState));
-        return limit == plan.Options.Protocol.Limits.MaxCommandBytes || (samples.Any(IsServed) && Definition.FinalCommands.All(IsServed))
-            ? plan
-            : plan with { Options = plan.Options with { CustomizeProtocol = (_, settings) => settings } };
-
-        bool IsServed(ICommand<TState> command) =>
-            Definition.QueryFor(command) is not null
-            || Definition.StateMachine.CommandSerializer.ToBytes(command).Length <= limit;
+        var plan = SwarmPlan.FromSeed(seed);
+        return plan with
+        {
+            Kinds = plan.Kinds.Intersect(AllowedFaults),
+            Options = Definition.ToleratesTinyCommandLimit
+                ? plan.Options
+                : plan.Options with { CustomizeProtocol = (_, settings) => settings },
+        };
     }
 
     private (SimulationResult Result, RunOutcome Outcome) Simulate(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated)
     {
-        var commandCheck = new AppliedCommandCheck<TState>(Definition.StateMachine);
-        var stateMachine = new UnreliableStateMachine<TState>(
-            commandCheck, plan.SerializerLossProbability, new SeededRandom(seed ^ 0x5E71A1));
-        var versions = new ProgramVersions<TState>(stateMachine);
-        var checksDeterminism = Definition.CheckDeterminism && DeterminismChecks.IsNeeded(Definition.StateMachine);
-        using var cluster = new StateMachineCluster<TState>(
-            plan.Options with { Step = AlgorithmFactory(), CheckDeterminism = checksDeterminism },
-            plan.Kinds.Has(Faults.Upgrade) ? versions.Old : stateMachine, new HistoricalScheduler(), Definition.NodeStateComparer);
-        var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
-        var leaseCheck = new LeaseCheck(cluster.Cluster);
-        var preferenceCheck = new PreferenceCheck(cluster.Cluster);
-        var feedCheck = new FeedCheck<TState>(cluster, commandCheck, new SeededRandom(seed ^ 0xFEED).Fork());
-        onCreated?.Invoke(cluster.Cluster);
-        var random = new SeededRandom(seed).Fork();
-        var mayLoseMembers = plan.Kinds.Has(Faults.MemberChange) || plan.Kinds.LosesDisks;
-        var faultInjector = new FaultInjector(cluster.Cluster, random, plan.Kinds)
-        {
-            IsKept = IsKept,
-            Upgrade = plan.Kinds.Has(Faults.Upgrade) ? new(cluster.Cluster, versions, mayLoseMembers, random.Fork()) : null,
-        };
-        var trace = faultInjector.Fleet.Trace;
-        cluster.Cluster.Events.Subscribe(happened => AddToTrace(trace, happened));
-        var workload = new WorkloadClients<TState>(cluster, Definition, random)
-        {
-            CommandCheck = commandCheck,
-            KeyLifetime = plan.KeyLifetime,
-            HasSingleAttempts = plan.RequestTimeout is not null,
-        };
-        var failure = RunPlan(plan, cluster, faultInjector, workload, commandCheck, feedCheck, preferenceCheck, stateMachine.StopFaults);
-
-        // Progress also ends when the clients have crashed, or when nodes have found a wrong state. That cause is then the failure.
-        if (failure.Exists(found => found.Property == SimulationFailure.Liveness)) failure = workload.Crash | alarmCheck.Failure | failure;
-        failure = failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure | feedCheck.Failure
-            | preferenceCheck.Failure;
-        failure.IfSome(found => trace.Fail(WorkloadRun.GetRuleKind(found), WorkloadRun.GetRule(found), found.Detail));
-
-        var duration = cluster.Cluster.ProtocolTime;
-        var outcome = new RunOutcome(trace, faultInjector.Plan, faultInjector.Begun, duration, cluster.Cluster.EffectCount, Work: []);
-        return (new(seed, plan.ToString(), duration, failure), outcome);
-    }
-
-    private static void AddToTrace(RunTrace trace, SimulationEvent happened)
-    {
-        if (happened is SimulationEvent.Crashed crash) trace.AddDetail($"{crash.Node} crashes");
-        if (happened is SimulationEvent.Stepped { StateBefore.Role: not Role.Leader, Transition.State: { Role: Role.Leader } leader })
-            trace.AddDetail($"{leader.Self} becomes the leader of {leader.CurrentTerm}");
+        var stepped = plan with { Options = plan.Options with { Step = AlgorithmFactory() } };
+        using var simulation = new WorkloadSimulation<TState>(Definition, seed, stepped, IsKept, onCreated);
+        var failure = simulation.Run();
+        var outcome = simulation.GetOutcome();
+        return (new(seed, plan.ToString(), outcome.Duration, failure), outcome);
     }
 
     /// <summary>Repeats a failed simulation with a journal. If no file results, the failure says why: it must not get lost.</summary>
@@ -164,47 +111,5 @@ internal sealed record WorkloadSwarm<TState>(Workload<TState> Definition)
         {
             Failure = result.Failure! with { Detail = $"{result.Failure.Detail}\nNo file was written: {cause}" },
         };
-    }
-
-    private static Option<SimulationFailure> RunPlan(
-        SwarmPlan plan, StateMachineCluster<TState> cluster, FaultInjector faultInjector,
-        WorkloadClients<TState> workload, AppliedCommandCheck<TState> commandCheck,
-        FeedCheck<TState> feedCheck, PreferenceCheck preferenceCheck, Action stopSerializerFaults)
-    {
-        using var failedCommands = new FailedCommandCheck(cluster.Cluster);
-        try
-        {
-            cluster.Cluster.Start();
-            if (plan.HasStreams) workload.StartStreams();
-            workload.StartClients(plan.ClientCount);
-            for (var i = 0; i < plan.SubscriberCount; i++) feedCheck.AddSubscriber();
-            faultInjector.Inject(plan.StepCount);
-            faultInjector.StopFaults();
-            stopSerializerFaults();
-
-            // The pause after a failed snapshot doubles, so it is at most about as long as the simulation so far.
-            var snapshotLimit = plan.RecoveryTimeout + (plan.SerializerLossProbability == 0 ? TimeSpan.Zero : cluster.Cluster.Now);
-
-            // With small limits the clients can saturate the cluster. A learner is then no faster than the voters, and stays behind.
-            workload.IsPaused = plan.HasSmallLimits;
-            faultInjector.RecoverLostStorage(snapshotLimit);
-            workload.IsPaused = false;
-
-            // A serializer that loses data may have failed the dry runs.
-            if (plan.SerializerLossProbability == 0 && faultInjector.FinishedUpgrade is { } upgrade)
-                cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level");
-            cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, snapshotLimit, "repair of the damaged snapshot");
-            new DistantTimers<TState>(cluster.Cluster, workload, plan, faultInjector).Reach();
-            FinalChecks.RequireRecovery(plan.RecoveryTimeout, cluster, workload);
-            feedCheck.RequireCatchUp(plan.RecoveryTimeout);
-            if (plan.PreferredLeaderDelay is { } delay) preferenceCheck.RequireStableLeader(delay, plan.RecoveryTimeout);
-            if (plan.Kinds.Has(Faults.SlowDisk)) new SlowDiskCheck(cluster.Cluster).RequireProgress();
-            return commandCheck.FindDisorder() || FinalChecks.CheckClientHistory(workload) || commandCheck.FindFalseOutcome()
-                || failedCommands.Failure;
-        }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
-        {
-            return SimulationFailure.FromException(failure);
-        }
     }
 }

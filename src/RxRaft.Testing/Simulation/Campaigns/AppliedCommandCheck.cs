@@ -9,6 +9,7 @@ internal sealed class AppliedCommandCheck<TState>(RaftStateMachine<TState> state
 {
     private readonly Dictionary<LogIndex, ICommand<TState>> applied = [];       // by any node
     private readonly Dictionary<LogIndex, object?> results = [];
+    private readonly Dictionary<LogIndex, string?> stackTraces = [];
     private readonly SortedDictionary<LogIndex, ApplyContext> contexts = [];
     private readonly System.Collections.Generic.HashSet<string> timerCommands = [];
     private readonly List<ICommand<TState>> proposed = [];
@@ -23,15 +24,26 @@ internal sealed class AppliedCommandCheck<TState>(RaftStateMachine<TState> state
 
     internal override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
-        var result = base.Apply(state, command, context);
-        if (context.IsLookahead) return result;
+        if (context.IsLookahead) return base.Apply(state, command, context);
 
         // The check of determinism repeats the call, with other orders of items and of strings.
-        applied.TryAdd(context.Index, command);
-        results.TryAdd(context.Index, result.Result.Value);
-        contexts.TryAdd(context.Index, context);
-        return result;
+        try
+        {
+            var result = base.Apply(state, command, context);
+            applied.TryAdd(context.Index, command);
+            results.TryAdd(context.Index, result.Result.Value);
+            contexts.TryAdd(context.Index, context);
+            return result;
+        }
+        catch (Exception failure)
+        {
+            stackTraces.TryAdd(context.Index, failure.StackTrace);
+            throw;
+        }
     }
+
+    /// <summary>Returns where the command at an index has thrown, without the frames of the node; null if it has not.</summary>
+    public string? FindStackTrace(LogIndex index) => stackTraces.GetValueOrDefault(index);
 
     /// <remarks>The command of each timer that fires comes from here.</remarks>
     public override RaftTimer<TState>? GetNextTimer(TState state)

@@ -32,6 +32,9 @@ internal sealed class FeatureUpgrade
         });
     }
 
+    /// <summary>Whether <see cref="Finish"/> was called, so that the level must rise. A shortened plan may leave that out.</summary>
+    public bool IsFinished { get; private set; }
+
     /// <summary>Restarts some nodes with another program or hold.</summary>
     public void Continue()
     {
@@ -49,6 +52,7 @@ internal sealed class FeatureUpgrade
     public void Finish()
     {
         foreach (var node in cluster.Nodes.Where(node => !readyNodes.Contains(node)).ToList()) Deploy(node, isNew: true, holds: false);
+        IsFinished = true;
     }
 
     /// <summary>Whether the leader has committed the new level.</summary>

@@ -62,6 +62,9 @@ public sealed record Workload<TState>
     /// <inheritdoc cref="SimulatedClusterOptions.CheckDeterminism"/>
     public bool CheckDeterminism { get; init; } = true;
 
+    /// <summary>Whether some nodes may accept only commands of 9 to 16 bytes. Such a leader must still be able to serve clients.</summary>
+    internal bool ToleratesTinyCommandLimit { get; init; }
+
     /// <summary>Compares the states of nodes. A model that has no comparer of its own does not know what the nodes leave out.</summary>
     internal IEqualityComparer<TState> NodeStateComparer =>
         (Model?.StateComparer ?? StateComparer) is var own && own != ValueComparer<TState>.Default

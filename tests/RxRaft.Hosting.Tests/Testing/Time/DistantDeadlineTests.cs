@@ -40,6 +40,7 @@ public sealed class DistantDeadlineTests
             Swarm.Run([1, 2, 3], swarm => swarm.WithWorkload(CreateWorkload(new(UsesWallClock: true, HasMistake: false, Throws: true)))));
 
         Assert.Contains("the expiry is broken", failure.Message, StringComparison.Ordinal);
+        Assert.Contains($"{nameof(DistantDeadlineTests)}.cs", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -24,10 +24,13 @@ public sealed class CustomStateMachineTests
             failure => failure?.Property == SimulationFailure.Linearizability);
     }
 
-    [Fact]
-    public void Tiny_limit_for_commands_does_not_fail_a_workload_with_larger_ones()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Tiny_limit_for_commands_does_not_fail_a_workload_with_larger_ones(int smallCount)
     {
-        var test = new WorkloadSwarm<long>(new SumStateMachine().CreateWorkload((_, _) => int.MinValue));       // 11 bytes
+        var workload = new SumStateMachine().CreateWorkload((_, number) => number <= smallCount ? 1 : int.MinValue);       // 11 bytes
+        var test = new WorkloadSwarm<long>(workload);
         var seeds = Enumerable.Range(1, 2_000).Select(seed => (ulong)seed).Where(seed => SwarmPlan.FromSeed(seed).Options is var options
             && options.Configuration.Members.Count == 1 && options.CustomizeProtocol(new(1), options.Protocol).Limits.MaxCommandBytes < 11);
 

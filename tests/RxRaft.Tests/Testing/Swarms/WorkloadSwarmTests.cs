@@ -21,6 +21,27 @@ public sealed class WorkloadSwarmTests
     }
 
     [Fact]
+    public void Failure_ends_the_simulation_within_a_step()
+    {
+        var (getNow, failedAt) = ((Func<TimeSpan>?)null, TimeSpan.MaxValue);
+        var definition = Workloads.KeyValue with
+        {
+            GenerateCommand = (random, number, state) =>
+            {
+                if (number != 3) return Workloads.KeyValue.GenerateCommand(random, number, state);
+
+                failedAt = getNow!();
+                throw new InvalidOperationException("a client failed");
+            },
+        };
+        var swarm = new WorkloadSwarm<StringMap>(definition) { AllowedFaults = [] };
+
+        var result = swarm.Run(1, cluster => getNow = () => cluster.ProtocolTime);
+
+        Assert.InRange(result.VirtualTime - failedAt, TimeSpan.Zero, TimeSpan.FromMilliseconds(300));
+    }
+
+    [Fact]
     public void Invalid_state_machine_is_reported_under_its_own_name()
     {
         var swarm = new WorkloadSwarm<List<int>>(new(new MutableList(), (_, _, _) => new Clear()));

@@ -186,7 +186,10 @@ public sealed class DeterminismCheckTests
     {
         var workload = new Machine<int, Guid>(0, (_, _) => (0, Guid.NewGuid())).CreateWorkload((_, _) => "");
 
-        var result = new WorkloadSwarm<int>(isOn ? workload : workload with { CheckDeterminism = false }).Run(1);
+        var swarm = new WorkloadSwarm<int>(isOn ? workload : workload with { CheckDeterminism = false });
+
+        // With keys, two different answers to one request would end the simulation first.
+        var result = swarm.Run(1, swarm.CreatePlan(1) with { KeyLifetime = null });
 
         Assert.Equal(property, result.Failure!.Property);
     }
