@@ -45,6 +45,9 @@ internal sealed class Replicas : HostCluster
     {
         await base.StartAll(options);
         await WaitUntilHealthy(Ids.Length);
+
+        // A healthy follower learns of the first commit only with the next heartbeat.
+        foreach (var id in Ids) await WaitFor(id, state => state.CommitIndex > LogIndex.Zero);
     }
 
     /// <summary>Runs rxraft with the address of one replica, and the token.</summary>
