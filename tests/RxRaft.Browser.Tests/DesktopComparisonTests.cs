@@ -6,9 +6,10 @@ public sealed class DesktopComparisonTests(PublishedSite site) : PageTest(site)
     private const string Checks =
         "(await getDotnetRuntime(0).getAssemblyExports('RxRaft.Samples.Playground')).RxRaft.Samples.Playground.RuntimeChecks";
 
+    public static TheoryData<int, int> Runs => new() { { 5 * CampaignSeeds.Count, 0 }, { 3, 15 } };
+
     [Theory]
-    [InlineData(1_000, 0)]
-    [InlineData(3, 15)]
+    [MemberData(nameof(Runs))]
     public async Task Final_states_are_those_of_the_desktop(int seeds, int seconds)
     {
         // A page has only one thread, so two pages share the seeds.
