@@ -66,11 +66,16 @@ internal static class FailureText
     private static string DescribeType(Exception failure) => failure.GetType().Name + failure switch
     {
         CommandFailedException { InnerException: null } command => $" ({CommandText.ToOneLine(command.ExceptionType)})",
-        HttpRequestException { StatusCode: { } status } => TextFormat.Invariant($" (status {(int)status})"),
         Win32Exception system => $" ({Marshal.GetPInvokeErrorMessage(system.NativeErrorCode)})",
-        DbException { SqlState: { } state } => $" (SQLSTATE {CommandText.ToOneLine(state)})",
         JsonException { Message: var text } when ContractMismatches.Any(start => text.StartsWith(start, StringComparison.Ordinal)) =>
             $" ({CommandText.ToOneLine(text.Split(" Path: ")[0])})",
+        _ => OperatingSystem.IsBrowser() ? "" : DescribeCodeOfServer(failure),      // a simulation in a browser needs neither assembly
+    };
+
+    private static string DescribeCodeOfServer(Exception failure) => failure switch
+    {
+        HttpRequestException { StatusCode: { } status } => TextFormat.Invariant($" (status {(int)status})"),
+        DbException { SqlState: { } state } => $" (SQLSTATE {CommandText.ToOneLine(state)})",
         _ => "",
     };
 
