@@ -54,6 +54,9 @@ internal static class TypeGraph
     public static bool IsCommandInterface(INamedTypeSymbol type) =>
         type is { MetadataName: "ICommand`2", ContainingNamespace.Name: "RxRaft" };
 
+    /// <summary>Whether a type is a <c>TableIndex&lt;TRow, TValue&gt;</c>.</summary>
+    public static bool IsTableIndex(INamedTypeSymbol type) => type is { MetadataName: "TableIndex`2", ContainingNamespace.Name: "RxRaft" };
+
     /// <summary>Whether a type belongs to .NET or LanguageExt. <c>ValueShape.IsLibraryType</c> also counts the types of F#.</summary>
     public static bool IsLibraryType(ITypeSymbol type) => TypeNames.GetNamespaces(type).FirstOrDefault() is "System" or "LanguageExt";
 

@@ -20,6 +20,8 @@ internal sealed class ValueParts(Compilation compilation)
     {
         var items = TypeNames.GetArguments(type).Concat(GetItemTypes(type));
         if (TypeGraph.IsLibraryType(type)) return items.Concat(GetInheritedByErrors(type));
+        if (type is { MetadataName: "Table`2", ContainingNamespace.Name: "RxRaft" })
+            return items.Concat(GetIndexValues(type.TypeArguments[1]));
 
         var members = type.GetMembers().Where(member => !member.IsStatic).Select(FindType).Append(type.BaseType).OfType<ITypeSymbol>();
         var cases = type.IsSealed ? [] : FindDerivedTypes(type, type.ContainingAssembly).Concat(FindDerivedTypes(type, project));
@@ -27,6 +29,13 @@ internal sealed class ValueParts(Compilation compilation)
             .Concat(GetCommandContracts(type).SelectMany(contract => contract.TypeArguments))
             .Concat(TypeGraph.GetListedTypes(type, "JsonDerivedTypeAttribute"));
     }
+
+    /// <summary>A table reads the fields of the values by which the indexes of its rows are ordered.</summary>
+    private static IEnumerable<ITypeSymbol> GetIndexValues(ITypeSymbol row) =>
+        from member in row.GetMembers()
+        let type = (member as IFieldSymbol)?.Type as INamedTypeSymbol
+        where type is not null && TypeGraph.IsTableIndex(type)
+        select type.TypeArguments[1];
 
     /// <summary>An application's error inherits the members of one of LanguageExt, and is inspected with them.</summary>
     private static IEnumerable<ITypeSymbol> GetInheritedByErrors(INamedTypeSymbol type) =>

@@ -33,19 +33,19 @@ internal sealed class EventWriter(HttpResponse response, JsonSerializerOptions j
 
     /// <summary>Writes an event. If its data cannot be serialized, this throws and writes nothing.</summary>
     /// <param name="type">The declared type of the data. By default its own class counts.</param>
-    public void Write(string name, FeedPosition position, object? data, Type? type = null)
-    {
-        // A line break would end the data. In JSON it can only be white space.
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(data, json.GetTypeInfo(type ?? typeof(object)));
-        bytes.AsSpan().Replace((byte)'\n', (byte)' ');
-        bytes.AsSpan().Replace((byte)'\r', (byte)' ');
+    public void Write(string name, FeedPosition? position, object? data, Type? type = null) =>
+        WriteEvent(name, position, JsonSerializer.SerializeToUtf8Bytes(data, json.GetTypeInfo(type ?? typeof(object))));
 
-        // The id is last, because the SseParser of .NET 11 sets its LastEventId before the event is complete.
-        WriteText($"event: {name}\ndata: ");
-        response.BodyWriter.Write(bytes);
-        unflushedBytes += bytes.Length;
-        WriteText($"\nid: {position}\n\n");
+    /// <inheritdoc cref="Write" path="/summary"/>
+    public void WriteJson(string name, Action<Utf8JsonWriter, JsonSerializerOptions> writeData)
+    {
+        var data = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(data, new() { Encoder = json.Encoder })) writeData(writer, json);
+        WriteEvent(name, position: null, data.WrittenSpan.ToArray());
     }
+
+    /// <summary>Writes a comment, which a browser ignores.</summary>
+    public void WriteKeepAlive() => WriteText(":\n\n");
 
     /// <summary>Makes the browser wait longer before it reconnects, because the next attempt will probably fail too.</summary>
     public void DelayReconnection() => WriteText("retry: 5000\n\n");
@@ -57,6 +57,19 @@ internal sealed class EventWriter(HttpResponse response, JsonSerializerOptions j
 
         unflushedBytes = 0;
         await response.BodyWriter.FlushAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private void WriteEvent(string name, FeedPosition? position, Span<byte> data)
+    {
+        // A line break would end the data. In JSON it can only be white space.
+        data.Replace((byte)'\n', (byte)' ');
+        data.Replace((byte)'\r', (byte)' ');
+
+        // The id is last, because the SseParser of .NET 11 sets its LastEventId before the event is complete.
+        WriteText($"event: {name}\ndata: ");
+        response.BodyWriter.Write(data);
+        unflushedBytes += data.Length;
+        WriteText(position is null ? "\n\n" : $"\nid: {position}\n\n");
     }
 
     private void WriteText(string text) => unflushedBytes += Encoding.UTF8.GetBytes(text, response.BodyWriter);

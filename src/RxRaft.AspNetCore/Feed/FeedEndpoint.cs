@@ -3,10 +3,6 @@ using System.Text.Json;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Json;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
 
 namespace RxRaft.AspNetCore;
 
@@ -23,13 +19,9 @@ internal sealed class FeedEndpoint<TState>(
 
     public async Task ServeAsync(HttpContext http)
     {
-        var services = http.RequestServices;
-
-        // The web server waits for open requests before the host stops, and authorizes each request only once.
         using var expiry = new CancellationTokenSource(PolicyFilter.GetLifetime(http, time), time);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(
-            http.RequestAborted, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping, expiry.Token);
-        var events = new EventWriter(http.Response, json ??= CreateOptions(services));
+        using var end = EventStreams.CreateEnd(http, expiry.Token);
+        var events = new EventWriter(http.Response, json ??= EventStreams.CreateOptions<TState>(http.RequestServices));
         try
         {
             events.Start();
@@ -46,14 +38,6 @@ internal sealed class FeedEndpoint<TState>(
             log.OnRefused(failure.Message);
             events.DelayReconnection();
         }
-    }
-
-    private static JsonSerializerOptions CreateOptions(IServiceProvider services)
-    {
-        var machine = services.GetService<RegisteredStateMachine<TState>>()?.Value;
-        var options = new JsonSerializerOptions(services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions);
-        options.AddConvertersOf(machine?.JsonOptions ?? FallbackContracts.DefaultOptions).MakeReadOnly();
-        return options;
     }
 
     /// <summary>A command is written with its stored name, so that a browser can tell it from others.</summary>

@@ -113,7 +113,7 @@ public enum RejectionCause
     /// <summary>The state machine is new: a member lacks it, or the upgrade is held. Repeat the request after the upgrade.</summary>
     StateMachineNotActive = 60,
 
-    /// <summary>An id, an address or a setting that an operator has given is malformed.</summary>
+    /// <summary>An id, an address or a setting that an operator has given is malformed, or the cursor of a page is.</summary>
     InvalidValue = 70,
 
     /// <summary>The node that an operator has named is not a member.</summary>

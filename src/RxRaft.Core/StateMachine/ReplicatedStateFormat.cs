@@ -9,7 +9,8 @@ namespace RxRaft.Protocol;
 /// <code>
 /// version, last applied index
 /// feature level, elapsed time, wall clock
-/// from version 11:   the version of the rest (9 or 10); then build, contract, schema, value, data and content of the digest (fixed)
+/// in version 12:     the build that has written it, and the version of the rest (9 to 11)
+/// in version 11:     the version of the rest (9 or 10); then build, contract, schema, value, data and content of the digest (fixed)
 /// the idempotency keys
 /// number of sessions
 /// for each session:  id, last used index, lifetime, last used time (-1 if its lifetime has not begun),
@@ -19,6 +20,7 @@ namespace RxRaft.Protocol;
 /// for each stream:   a block with its name in UTF-8, id of its latest session, number of applied commands,
 ///                    and if the highest bit of that number is set (from library level 2), the last one's fingerprint (fixed)
 /// the state machine's state, and then its length (fixed), which is not known before
+/// in version 12:     the pages of the state, and then their length (fixed)
 /// </code>
 /// <see cref="KeyedResultsFormat"/> describes the keys, and <see cref="StoredOutcomeFormat"/> an outcome.
 /// </remarks>
@@ -32,23 +34,35 @@ internal static class ReplicatedStateFormat
     /// <summary>The version with a <see cref="SnapshotDigest"/>, which only library level 2 creates.</summary>
     private const ulong VersionWithDigest = 11;
 
+    /// <summary>The version with the pages of an <see cref="IPagedSerializer{T}"/>, which only library level 2 creates.</summary>
+    private const ulong VersionWithPages = 12;
+
     private const ulong NoTime = ulong.MaxValue;
     private const ulong FingerprintFollows = 1UL << 63;
 
     /// <summary>Writes a snapshot. It leaves out results that cannot be written.</summary>
     /// <param name="verifyResult">Receives each result with its bytes, which are valid only during the call. Throws to drop it.</param>
+    /// <param name="build">The one that will be able to read the pages of the state; 0 to write none.</param>
     /// <returns>The results that were left out.</returns>
     public static Option<DroppedResults> Write<TState>(
         IReplicatedMachine<TState> stateMachine, ReplicatedState<TState> replica, IBufferWriter<byte> writer,
-        Action<RaftResult, ReadOnlyMemory<byte>>? verifyResult = null)
+        Action<RaftResult, ReadOnlyMemory<byte>>? verifyResult = null, uint build = 0)
     {
         var outcomes = new StoredOutcomeFormat(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel, verifyResult);
         var version = replica.KeyedResults.Starts is null ? Version : VersionWithStarts;
-        WriteNumber(writer, replica.Digest is null ? version : VersionWithDigest);
+        var outerVersion = replica.Digest is null ? version : VersionWithDigest;
+        var paged = build != 0 && stateMachine.StateSerializer is IPagedSerializer<TState> { HasPages: true } own ? own : null;
+        WriteNumber(writer, paged is null ? outerVersion : VersionWithPages);
         WriteNumber(writer, replica.LastApplied.Value);
         WriteNumber(writer, (ulong)replica.FeatureLevel);
         WriteNumber(writer, (ulong)replica.ElapsedTime.Ticks);
         WriteNumber(writer, (ulong)replica.WallClock.UtcTicks);
+        if (paged is not null)
+        {
+            WriteNumber(writer, build);
+            WriteNumber(writer, outerVersion);
+        }
+
         if (replica.Digest is { } digest)
         {
             WriteNumber(writer, version);
@@ -65,15 +79,24 @@ internal static class ReplicatedStateFormat
         }
 
         WriteStreams(writer, replica.Sessions);
-        var state = new CountingWriter(writer);
-        stateMachine.StateSerializer.Serialize(replica.State, state);
-        WriteFixed(writer, (ulong)state.Count);
+        Action<IBufferWriter<byte>>? writePages = null;
+        WriteLastBlock(writer, state =>
+        {
+            if (paged is null) stateMachine.StateSerializer.Serialize(replica.State, state);
+            else writePages = paged.SerializeWithPages(replica.State, state);
+        });
+        if (writePages is not null) WriteLastBlock(writer, writePages);
         return outcomes.Dropped;
     }
 
-    /// <summary>Returns the part of a snapshot that the state serializer has written.</summary>
+    /// <summary>Returns the part of a snapshot that the state serializer has written, and its pages if there are any.</summary>
     /// <exception cref="InvariantViolationException">The bytes are not a complete snapshot.</exception>
-    public static ReadOnlySequence<byte> GetStateBytes(ReadOnlySequence<byte> snapshot) => GetLastBlock(snapshot);
+    public static (ReadOnlySequence<byte> State, ReadOnlySequence<byte>? Pages) GetStateBytes(ReadOnlySequence<byte> snapshot)
+    {
+        var start = new SequenceReader<byte>(snapshot);
+        var last = GetLastBlock(snapshot);
+        return ReadNumber(ref start) == VersionWithPages ? (GetLastBlock(snapshot.Slice(0, last.Start)), last) : (last, null);
+    }
 
     /// <summary>Reads a snapshot. It drops results that cannot be read.</summary>
     /// <exception cref="InvariantViolationException">The bytes are not a complete snapshot of a known version.</exception>
@@ -82,12 +105,20 @@ internal static class ReplicatedStateFormat
         IReplicatedMachine<TState> stateMachine, ReadOnlyMemory<byte> bytes) => Read(stateMachine, new(bytes), out _);
 
     /// <summary>The same as the other overload, and says which results it has dropped.</summary>
+    /// <param name="build">That of this program. The pages of another one are ignored.</param>
     public static ReplicatedState<TState> Read<TState>(
-        IReplicatedMachine<TState> stateMachine, ReadOnlySequence<byte> snapshot, out Option<DroppedResults> dropped)
+        IReplicatedMachine<TState> stateMachine, ReadOnlySequence<byte> snapshot, out Option<DroppedResults> dropped, uint build = 0)
     {
         var bytes = new SequenceReader<byte>(snapshot);
         var header = ReadHeader(ref bytes, out var version);
         stateMachine.RequireFeatureLevel(header.FeatureLevel);
+
+        var arePagesOwn = false;
+        if (version == VersionWithPages)
+        {
+            arePagesOwn = ReadNumber(ref bytes) == build;
+            version = ReadNumber(ref bytes);
+        }
 
         SnapshotDigest? digest = null;
         if (version == VersionWithDigest)
@@ -107,9 +138,12 @@ internal static class ReplicatedStateFormat
         }
 
         var table = ReadStreams(new SessionTable(sessions), ref bytes);
-        var stateBytes = GetStateBytes(snapshot);
-        Require(stateBytes.Length + sizeof(ulong) == bytes.Remaining, "a snapshot has its state directly after its sessions");
-        var state = stateMachine.StateSerializer.DeserializeSequence(stateBytes);
+        var (stateBytes, pages) = GetStateBytes(snapshot);
+        var restLength = stateBytes.Length + sizeof(ulong) + (pages?.Length + sizeof(ulong) ?? 0);
+        Require(restLength == bytes.Remaining, "a snapshot has its state directly after its sessions");
+        var state = arePagesOwn && stateMachine.StateSerializer is IPagedSerializer<TState> paged
+            ? paged.DeserializeWithPages(stateBytes, pages!.Value)
+            : stateMachine.StateSerializer.DeserializeSequence(stateBytes);
         dropped = outcomes.Dropped;
         return new(header.Index, state, table)
         {
@@ -127,8 +161,8 @@ internal static class ReplicatedStateFormat
     private static ApplyContext ReadHeader(ref SequenceReader<byte> bytes, out ulong version)
     {
         version = ReadNumber(ref bytes);
-        Require(version is >= Version and <= VersionWithDigest,
-            $"a snapshot has format {Version} to {VersionWithDigest}; this one has {version}, and needs another version of RxRaft");
+        Require(version is >= Version and <= VersionWithPages,
+            $"a snapshot has format {Version} to {VersionWithPages}; this one has {version}, and needs another version of RxRaft");
         var lastApplied = new LogIndex(ReadNumber(ref bytes));
         var level = (int)ReadNumber(ref bytes);
         var elapsed = new TimeSpan((long)ReadNumber(ref bytes));

@@ -33,6 +33,14 @@ internal static class SnapshotBytes
         writer.Write(block);
     }
 
+    /// <summary>Writes a block for <see cref="GetLastBlock"/>.</summary>
+    public static void WriteLastBlock(IBufferWriter<byte> writer, Action<IBufferWriter<byte>> write)
+    {
+        var block = new CountingWriter(writer);
+        write(block);
+        WriteFixed(writer, (ulong)block.Count);
+    }
+
     public static void WriteText(IBufferWriter<byte> writer, string text) => WriteBlock(writer, Encoding.UTF8.GetBytes(text));
 
     public static ulong ReadNumber(ref SequenceReader<byte> reader)

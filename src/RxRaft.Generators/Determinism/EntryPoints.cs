@@ -6,8 +6,8 @@ namespace RxRaft.Generators;
 
 /// <summary>Code that a node calls, and that must be deterministic.</summary>
 /// <param name="name">The subject of a warning.</param>
-/// <param name="member">A method or a field; null for a query.</param>
-/// <param name="function">The argument that defines a query; null for a member.</param>
+/// <param name="member">A method or a field; null for a query or an index.</param>
+/// <param name="function">The argument that defines a query or an index; null for a member.</param>
 internal sealed class EntryPoint(string name, ISymbol? member, IOperation? function = null)
 {
     public string Name => name;
@@ -26,7 +26,7 @@ internal sealed class EntryPoint(string name, ISymbol? member, IOperation? funct
         .Parameters.Select(parameter => parameter.Type) ?? [];
 }
 
-/// <summary>Finds the commands, state machines and queries of a project.</summary>
+/// <summary>Finds the commands, state machines, indexes and queries of a project.</summary>
 internal sealed class EntryPoints(SourceCode code, AnalyzerConfigOptionsProvider options)
 {
     /// <summary>The key in <c>.editorconfig</c> that makes entry points of all members in some files.</summary>
@@ -39,7 +39,8 @@ internal sealed class EntryPoints(SourceCode code, AnalyzerConfigOptionsProvider
 
     /// <summary>Returns those with a context first, so that code which a command reaches gets the remedy for commands.</summary>
     public IEnumerable<EntryPoint> FindAll() =>
-        FindInCommands().Concat(FindInStateMachines()).OrderBy(entry => !entry.HasContext).Concat(FindQueries()).Concat(FindInDomain());
+        FindInCommands().Concat(FindInStateMachines()).OrderBy(entry => !entry.HasContext)
+            .Concat(FindIndexes()).Concat(FindQueries()).Concat(FindInDomain());
 
     /// <summary>Whether a type is in a file for which the option is false. Its objects are assumed never to reach the domain.</summary>
     public bool IsExcluded(ISymbol type) => type.Locations.FirstOrDefault()?.SourceTree is { } file && IsDomain(file) == false;
@@ -77,6 +78,14 @@ internal sealed class EntryPoints(SourceCode code, AnalyzerConfigOptionsProvider
         from argument in arguments
         where argument.Value.Type is { TypeKind: TypeKind.Delegate }
         select new EntryPoint(name is null ? "A query" : $"The query '{name}'", member: null, argument.Value);
+
+    private IEnumerable<EntryPoint> FindIndexes() =>
+        from file in code.FindNames("TableIndex").Select(name => name.SyntaxTree).Distinct()
+        from creation in file.GetRoot().DescendantNodes().OfType<BaseObjectCreationExpressionSyntax>()
+        let call = code.GetOperation(creation)
+        where call?.Type is INamedTypeSymbol type && TypeGraph.IsTableIndex(type)
+        from argument in call.ChildOperations.OfType<IArgumentOperation>()
+        select new EntryPoint($"An index of '{((INamedTypeSymbol)call.Type!).TypeArguments[0].Name}'", member: null, argument.Value);
 
     private bool? IsDomain(SyntaxTree file) =>
         options.GetOptions(file).TryGetValue(DomainOption, out var text) && bool.TryParse(text, out var isOn) ? isOn : null;

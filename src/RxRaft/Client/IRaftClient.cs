@@ -261,8 +261,9 @@ public interface IRaftClient<TState>
     /// restarts, unless the cluster is restored. If several changes follow each other quickly, the observer may get only the last one.
     /// Without a leader nothing arrives, so silence does not prove that a value is still current. Observers run outside the node, one value
     /// at a time, and may block. One that throws is unsubscribed. The node runs the query after each change of the state, once for all
-    /// observers of the same argument, unless <c>ChangedBy</c> excludes that change. A node accepts up to <see cref="Limits.MaxObservers"/>
-    /// observers, and a view counts once for each of its results. Repeated errors come 250 ms apart, so <c>Retry</c> needs no backoff.
+    /// observers of the same argument, unless <c>ChangedBy</c> excludes that change, or only rows of a table have changed that it has not
+    /// read. A node accepts up to <see cref="Limits.MaxObservers"/> observers,
+    /// and a view counts once for each of its results. Repeated errors come 250 ms apart, so <c>Retry</c> needs no backoff.
     /// </remarks>
     IRaftObservable<T> Observe<T>(IRaftView<TState, T> view);
 

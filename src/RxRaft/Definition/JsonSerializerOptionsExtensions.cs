@@ -26,7 +26,7 @@ public static class JsonSerializerOptionsExtensions
         options.IncludeFields |= ofStateMachine.IncludeFields;
         options.InferClosedTypePolymorphism |= ofStateMachine.InferClosedTypePolymorphism;
         options.TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, ofStateMachine.TypeInfoResolver);
-        StateJson.AddTypes(options, JsonForm.Plain);
+        StateJson.AddTypes(options, JsonForm.Plain, new(ofStateMachine, JsonForm.Plain, EditKind.Set));
         return options;
     }
 

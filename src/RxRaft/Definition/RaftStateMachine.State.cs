@@ -78,6 +78,15 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
 
     internal sealed override Type ApplicationType => Unwrapped.GetType();
 
+    TState IReplicatedMachine<TState>.InitialState
+    {
+        get
+        {
+            using var tables = new TableScope(JsonOptions, MinFeatureLevel);
+            return InitialState;
+        }
+    }
+
     Type IStateMachine<TState>.ApplicationType => ApplicationType;
 
     StateMachineContract IStateMachine<TState>.Contract => Contract;
@@ -102,6 +111,7 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     public virtual (TState State, TResult Result) Apply<TResult>(TState state, ICommand<TState, TResult> command, ApplyContext context)
     {
         ArgumentNullException.ThrowIfNull(command);
+        using var tables = new TableScope(JsonOptions, context.FeatureLevel);       // for a unit test, which calls this method itself
         return command.Apply(state, context);
     }
 
@@ -204,8 +214,15 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     (TState State, RaftResult Result) IStateMachine<TState>.Apply(TState state, ICommand<TState> command, ApplyContext context) =>
         ApplyInvariantly(state, command, context);
 
+    TState IReplicatedMachine<TState>.UpgradeState(TState state, int featureLevel)
+    {
+        using var tables = new TableScope(JsonOptions, featureLevel);
+        return UpgradeState(state, featureLevel);
+    }
+
     TState IReplicatedMachine<TState>.ApplyRestore(TState state, bool isClone, ApplyContext context)
     {
+        using var tables = new TableScope(JsonOptions, context.FeatureLevel);
         ApplyContextExtensions.RestartIds();
         return ApplyRestore(state, isClone, context);
     }
@@ -290,6 +307,7 @@ public abstract class RaftStateMachine<TState> : RaftStateMachine, IStateMachine
     private (TState State, RaftResult Result) ApplyInvariantly(TState state, ICommand<TState> command, ApplyContext context)
     {
         using var culture = InvariantScope.EnterAt(context.LibraryLevel);
+        using var tables = new TableScope(JsonOptions, context.FeatureLevel);
         return Apply(state, command, context);
     }
 

@@ -55,13 +55,14 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
     /// <summary>Writes a snapshot. <see cref="VerifyState"/> must follow.</summary>
     /// <returns>The stored results that were left out, because they would not be restored.</returns>
     /// <exception cref="SerializationLossException">The state uses something of a higher level, so a rollback would fail.</exception>
-    public Option<DroppedResults> Write(ReplicatedState<TState> state, IBufferWriter<byte> writer)
+    /// <inheritdoc cref="ReplicatedStateFormat.Write" path="/param[@name='build']"/>
+    public Option<DroppedResults> Write(ReplicatedState<TState> state, IBufferWriter<byte> writer, uint build = 0)
     {
         var level = Math.Max(state.FeatureLevel, stateMachine.MinFeatureLevel);
         if (stateMachine.Contract.State.HighestLevel > level && Inspect(state.State, level).DescribePrematureUse(level) is { } problem)
             throw new SerializationLossException(problem);
 
-        return ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyResult);
+        return ReplicatedStateFormat.Write(stateMachine, state, writer, VerifyResult, build);
     }
 
     /// <summary>Checks the result of <c>UpgradeState</c> against the contract of its level.</summary>
@@ -91,8 +92,12 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
     /// <exception cref="SerializationLossException">The state would not be restored from them.</exception>
     public void VerifyState(TState state, ReadOnlySequence<byte> snapshot)
     {
-        var bytes = ReplicatedStateFormat.GetStateBytes(snapshot);
-        Verify(state, bytes.Length, bytes);
+        var (bytes, pages) = ReplicatedStateFormat.GetStateBytes(snapshot);
+        var (serializer, shared) = (stateMachine.StateSerializer, new LargeDictionaries());
+        if (pages is { } section && serializer is SystemTextJsonSerializer<TState> json)
+            Verify(state, new(bytes.Length, () => json.DeserializeWithPages(bytes, section, shared.Tables), SharesTables: true), shared);
+        else
+            Verify(state, new(bytes.Length, () => serializer.DeserializeSequence(bytes), SharesTables: false), shared);
     }
 
     /// <summary>Checks a state as a snapshot would, without writing one. Above a sixteenth of the memory, it is not read back.</summary>
@@ -100,31 +105,34 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
     public void VerifyWithoutSnapshot(TState state)
     {
         var buffer = new SegmentedBuffer(Math.Min(maxBytes ?? long.MaxValue, TotalMemory / 16));
-        stateMachine.StateSerializer.Serialize(state, buffer);
-        Verify(state, buffer.Length, buffer.Complete());
+        var read = stateMachine.StateSerializer.WriteForCopy(state, buffer);
+        Verify(state, new(buffer.Length, buffer.Complete() is { } bytes ? () => read(bytes) : null, SharesTables: true), new());
     }
 
     private StoredData Inspect(TState state, int level) =>
         StoredData.Inspect(stateMachine.StateSerializer, state, stateMachine.Contract.State, level);
 
-    /// <param name="kept">The serialized state; null to stop before it is read back.</param>
-    private void Verify(TState state, long length, ReadOnlySequence<byte>? kept)
+    /// <param name="dictionaries">Gets the parts of the state that its copy can share, before that is read.</param>
+    private void Verify(TState state, Written written, LargeDictionaries dictionaries)
     {
+        var (length, read, sharesTables) = written;
         if (length > System.Array.MaxLength && !CanReadSequences(stateMachine.StateSerializer))
             throw new SerializationLossException("the state has more than 2 GB, so it cannot be read back: "
                 + $"implement {nameof(ISerializer<>.DeserializeSequence)} in its serializer");
         if (maxBytes == 0) return;
 
-        var dictionaries = new LargeDictionaries();
+        using var tables = new TableScope(stateMachine.JsonOptions);
         var (digest, machineDependence, copySize) =
             Evaluate(() => ValueDigest.Inspect(stateMachine.GetComparedValue(state), "state", dictionaries), "state");
         if (machineDependence is not null) throw new SerializationLossException(machineDependence);
         if (length > maxBytes) return;
 
+        var sharedBytes = sharesTables ? dictionaries.TableBytes : 0;
+        (copySize, length) = (copySize - CopySize.Of(sharedBytes), length - sharedBytes);
         if (dictionaries.CanBeShared && stateMachine.StateSerializer is SystemTextJsonSerializer<TState>)
         {
             RequireMemory(copySize.Sharing, "the state cannot be read back", MemoryAdvice);
-            if (kept is null || ComputeDigestOfSharingCopy(kept.Value, dictionaries) == digest) return;
+            if (read is null || ComputeDigestOfSharingCopy(read, dictionaries) == digest) return;
 
             RequireMemory(copySize.Whole, "the state seems to be read back differently", "add memory, so that this alarm names the member");
         }
@@ -134,9 +142,9 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
             RequireMemory(Math.Max(copySize.Whole, length), "the state cannot be read back", MemoryAdvice);
         }
 
-        if (kept is not { } bytes) return;
+        if (read is null) return;
 
-        var copy = Deserialize(stateMachine.StateSerializer, bytes, static (format, data) => format.DeserializeSequence(data), "state");
+        var copy = Deserialize(stateMachine.StateSerializer, read, static (_, readCopy) => readCopy(), "state");
         if (Evaluate(() => ValueDigest.Compute(stateMachine.GetComparedValue(copy)), "state") == digest) return;
 
         throw new SerializationLossException(Evaluate(
@@ -155,11 +163,11 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
     }
 
     /// <returns>Null if that fails. A whole copy then decides, and shows what differs.</returns>
-    private ulong? ComputeDigestOfSharingCopy(ReadOnlySequence<byte> bytes, LargeDictionaries dictionaries)
+    private ulong? ComputeDigestOfSharingCopy(Func<TState> read, LargeDictionaries dictionaries)
     {
         try
         {
-            var copy = dictionaries.ShareWith(() => stateMachine.StateSerializer.DeserializeSequence(bytes));
+            var copy = dictionaries.ShareWith(read);
             return ValueDigest.CreateForCopies(dictionaries).ComputeForCopy(stateMachine.GetComparedValue(copy));
         }
         catch (Exception)
@@ -227,4 +235,8 @@ internal sealed class SnapshotVerifier<TState>(IStateMachine<TState> stateMachin
             throw new SerializationLossException($"the {name} cannot be read back and compared: {failure.Message}", failure);
         }
     }
+
+    /// <summary>A serialized state.</summary>
+    /// <param name="Read">Reads it back; null to stop before that.</param>
+    private readonly record struct Written(long Length, Func<TState>? Read, bool SharesTables);
 }

@@ -81,6 +81,9 @@ internal static class StateMachineValidation
             .. stateMachine.StateSerializer is SystemTextJsonSerializer<TState> json
                 ? JsonContractCheck.FindProblems(typeof(TState), json.Options, "state", refusesCultures: true, application)
                 : [],
+            .. TableTypes.MayContainTable(typeof(TState))
+                ? application.SelectMany(DeclaredPart.GetTypes).SelectMany(DeclaredIndex.FindMisplaced)
+                : [],
             .. FindProblems(stateMachine.CommandSerializer, "command", isSeenByApply: true),
             .. FindProblems(stateMachine.ResultSerializer, "result", isSeenByApply: false),
         ];

@@ -76,7 +76,7 @@ internal sealed class QueryHandler<TState>(StateMachineNode<TState> node, Served
 
     private static QueryCall[] GetCalls(Query query) => query.View is { } view ? [.. view.Queries.Select(ToCall)] : [ToCall(query)];
 
-    private static QueryCall ToCall(Query query) => new(query.Name, query.Argument.Memory);
+    private static QueryCall ToCall(Query query) => new(query.Name, query.Argument.Memory) { TakesRows = query.TakesRows };
 
     /// <summary>Makes one linearizable read. After it, every state of this node is recent enough for all earlier requests.</summary>
     private Task<RequestOutcome<bool>> ConfirmReads(int count, CancellationToken cancellationToken)

@@ -31,4 +31,11 @@ internal sealed class ResultsReply
         else Message.Value.Value_ = UnsafeByteOperations.UnsafeWrap(result);
         return true;
     }
+
+    /// <summary>Adds a piece of a table to the reply for a view.</summary>
+    public void Add(int position, RowUpdate piece)
+    {
+        length += piece.CalculateSize() + BytesPerResult;
+        Message.Value.View.Rows[position] = piece;
+    }
 }

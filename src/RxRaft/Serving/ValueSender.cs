@@ -49,6 +49,7 @@ internal sealed class ValueSender<TState>(
 
     // Only the writer of the lane uses these.
     private readonly Fingerprint?[] lastSent = new Fingerprint?[queries.Length];
+    private RowSender?[]? rowSenders;
     private ViewUpdate<QueryValue>? halfSent;
     private bool hasEnded;
 
@@ -126,9 +127,23 @@ internal sealed class ValueSender<TState>(
 
     private bool TryAdd(ResultsReply reply, int position, QueryValue value)
     {
+        if (isView && queries[position].TakesRows && value.Rows is { } table) return TryAddRows(reply, position, table);
+
         var bytes = machine.AdaptResult(queries[position].Query, value.GetBytes(), client);
         SerializationBuffer.RequireFit(bytes.Length, machine.MaxFrameBytes);
         return reply.TryAdd(position, bytes, Math.Min(MaxReplyBytes, machine.MaxFrameBytes));
+    }
+
+    /// <returns>False if more of this table remains to be sent.</returns>
+    private bool TryAddRows(ResultsReply reply, int position, ITable table)
+    {
+        if (!reply.IsEmpty) return false;       // the first row of a piece may be of any size
+
+        var sender = (rowSenders ??= new RowSender?[queries.Length])[position] ??= new();
+        var piece = sender.TakePiece(table, Math.Min(MaxReplyBytes, machine.MaxFrameBytes / 2));
+        SerializationBuffer.RequireFit(piece.CalculateSize(), machine.MaxFrameBytes);
+        reply.Add(position, piece);
+        return !sender.IsHalfway;
     }
 
     private void Finish(ViewUpdate<QueryValue> update)

@@ -61,6 +61,7 @@ internal sealed class ObjectSizes
     {
         string text => HeaderBytes + LengthBytes + (long)sizeof(char) * text.Length,
         Array array => HeaderBytes + LengthBytes + array.LongLength * GetLayout(value.GetType()).Bytes,
+        ITable table => table.Bytes,
         MemberInfo => 0,
         _ => HeaderBytes + GetLayout(value.GetType()).Bytes,
     };
@@ -110,6 +111,9 @@ internal sealed class ObjectSizes
     {
         if (type.GetElementType() is { } element) return new(GetSlotBytes(element), [], CanRefer(element), element.IsValueType);
 
+        // A table knows its size. Its fields lead to the JSON options, which the process keeps anyway.
+        if (TableTypes.IsTable(type)) return new(IntPtr.Size, [], CanRefer: false, HasInlineElements: false);
+
         if (KeptTypes.IsNative && HasHiddenItems(type))
             return new(IntPtr.Size, [], CanRefer: true, HasInlineElements: false) { IsEnumerated = true };
 
@@ -121,6 +125,7 @@ internal sealed class ObjectSizes
     private static bool HasHiddenItems(Type? type) => type is not null && type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable))
         && !ValueShape.IsOneOf(type, typeof(ImmutableArray<>), typeof(ArraySegment<>), typeof(List<>))
         && !ValueShape.IsOneOf(type, typeof(Either<,>), typeof(Fin<>), typeof(Validation<,>))
+        && !type.IsAssignableTo(typeof(IRowRange))
         && !type.IsAssignableTo(typeof(IEnumerator))        // a query or an iterator would run the application's code
         && (CollectionKind.IsOfLibrary(type) || HasHiddenItems(type.BaseType));
 
@@ -162,7 +167,7 @@ internal sealed class ObjectSizes
         else if (value is not (null or MemberInfo))         // the runtime keeps types and methods anyway
         {
             var layout = GetLayout(value.GetType());
-            var bytes = value is Array array ? LengthBytes + array.LongLength * layout.Bytes : layout.Bytes;
+            var bytes = value is Array array ? LengthBytes + array.LongLength * layout.Bytes : (value as ITable)?.Bytes ?? layout.Bytes;
             var isNew = isInline || TryCount(value, bytes);
             if (isNew && layout.CanRefer) unread.Push((value, layout));
         }

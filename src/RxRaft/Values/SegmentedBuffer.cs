@@ -7,7 +7,7 @@ internal sealed class SegmentedBuffer(long maxBytes) : IBufferWriter<byte>
 {
     private const int BlockBytes = 64 << 10;
 
-    private Segment? first, last;
+    private SequenceBuilder? blocks = new();        // null above the limit
     private byte[] block = [];
     private int used;
 
@@ -17,7 +17,7 @@ internal sealed class SegmentedBuffer(long maxBytes) : IBufferWriter<byte>
     public ReadOnlySequence<byte>? Complete()
     {
         EndBlock();
-        return last is null ? null : new(first!, 0, last, last.Memory.Length);
+        return blocks?.ToSequence();
     }
 
     public void Advance(int count) => (Length, used) = (Length + count, used + count);
@@ -37,20 +37,8 @@ internal sealed class SegmentedBuffer(long maxBytes) : IBufferWriter<byte>
 
     private void EndBlock()
     {
-        last = Length > maxBytes ? null : new(block.AsMemory(0, used), previous: last);
-        first = last is null ? null : first ?? last;
+        if (Length > maxBytes) blocks = null;
+        blocks?.Add(block.AsMemory(0, used));
         (block, used) = ([], 0);
-    }
-
-    private sealed class Segment : ReadOnlySequenceSegment<byte>
-    {
-        public Segment(ReadOnlyMemory<byte> bytes, Segment? previous)
-        {
-            Memory = bytes;
-            if (previous is null) return;
-
-            RunningIndex = previous.RunningIndex + previous.Memory.Length;
-            previous.Next = this;
-        }
     }
 }

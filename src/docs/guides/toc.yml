@@ -3,6 +3,8 @@
 - name: Build a replicated domain
 - name: State machines
   href: state-machines.md
+- name: Tables
+  href: tables.md
 - name: Hosting and clients
   href: hosting.md
 - name: Idempotency

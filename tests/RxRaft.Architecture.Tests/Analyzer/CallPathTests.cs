@@ -97,6 +97,7 @@ public sealed class CallPathTests
     [InlineData(
         "static object Q => new RaftQuery<object, int, object>(\"late\", F); static object F(object s, int n) => NOW;", "The query 'late'")]
     [InlineData("static FeedFilter<object, int> Q = new(\"late\", (s, _) => s, (_, _, n) => NOW.Day > n);", "The query 'late'")]
+    [InlineData("record R { static readonly TableIndex<R, DateTime> I = new(_ => NOW); }", "An index of 'R'")]
     [InlineData("class Q() : RaftQuery<object, int, object>(\"late\", (_, _) => NOW);", "The query 'late'")]
     [InlineData(
         "class C : ICommand<int, object> { (int, object) ICommand<int, object>.Apply(int s, ApplyContext c) => (s, NOW); }", "'C.Apply'")]

@@ -65,14 +65,14 @@ public class ReplicatedStateFormatTests
 
     [Theory]
     [InlineData(8)]
-    [InlineData(12)]
+    [InlineData(13)]
     public void Snapshot_of_another_version_is_rejected(byte version)
     {
         var bytes = Serialize(Sample);
         bytes[0] = version;
 
         Assert.Equal(
-            $"a snapshot has format 9 to 11; this one has {version}, and needs another version of RxRaft",
+            $"a snapshot has format 9 to 12; this one has {version}, and needs another version of RxRaft",
             Assert.Throws<InvariantViolationException>(() => Read(bytes)).Rule);
     }
 

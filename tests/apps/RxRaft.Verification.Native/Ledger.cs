@@ -9,7 +9,16 @@ internal readonly record struct Booking(string Id, long Cents);
 
 /// <param name="NextReport">When a timer puts the latest booking into the outbox; null if nothing is new.</param>
 internal sealed record LedgerState(
-    ImmutableList<Booking> Bookings, Mixture Mixture, TimeSpan? NextReport, Outbox<Booking> Reports, Summary Summary);
+    ImmutableList<Booking> Bookings, Mixture Mixture, TimeSpan? NextReport, Outbox<Booking> Reports, Summary Summary,
+    Table<Cell, Entry> Entries);
+
+internal sealed record Entry(string Id, long Cents)
+{
+    public static readonly TableIndex<Entry, Size> BySize = new(entry => new Size(entry.Cents, entry.Id.Length));
+}
+
+/// <summary>Only an index has this type.</summary>
+internal readonly record struct Size(long Cents, int Length);
 
 internal readonly record struct Summary(int Level, int SentReports);
 
@@ -26,6 +35,7 @@ internal sealed record Deposit(string Id, long Euros) : ICommand<LedgerState, in
     {
         Bookings = state.Bookings.Add(new(Id, 100 * Euros)),
         Mixture = state.Mixture.Add(state.Bookings.Count % 7, context.WallClock),
+        Entries = state.Entries.SetItem(new(state.Entries.By(Entry.BySize).To(new(500, 9)).Count % 50, Colour.Red), new(Id, 100 * Euros)),
         NextReport = state.NextReport ?? context.ElapsedTime + TimeSpan.FromSeconds(1),
     }, state.Bookings.Count);
 }
@@ -54,7 +64,10 @@ internal sealed class Ledger(int version) : RaftStateMachine<LedgerState>(Ledger
 
     public static readonly RaftQuery<LedgerState, Summary> GetSummary = new("summary", state => state.Summary);
 
-    public override LedgerState InitialState => new([], Mixture.Empty, NextReport: null, new("reports"), new(Level: 1, SentReports: 0));
+    public static readonly RaftQuery<LedgerState, Table<Cell, Entry>> GetEntries = new("entries", state => state.Entries);
+
+    public override LedgerState InitialState =>
+        new([], Mixture.Empty, NextReport: null, new("reports"), new(Level: 1, SentReports: 0), Entries: []);
 
     public override int MaxFeatureLevel => version;
 

@@ -66,7 +66,7 @@ internal static class Program
         app.MapPost("/reports", (string key, Client client) => client.ProposeAsync(new Report("request"), key));
         app.MapGet("/echo", (int number, Client client) => client.ReadAsync(Ledger.Echo.For(Outcomes.Create(number))));
         app.MapGet("/summary", (Client client) => client.ReadAsync(Ledger.GetSummary));
-        app.MapGet("/observed", async (Client client) => (await client.Observe(Ledger.GetSummary, Ledger.GetSummary).FirstAsync()).Item2);
+        app.MapGet("/observed", async (Client client) => (await client.Observe(Ledger.GetEntries, Ledger.GetSummary).FirstAsync()).Item2);
         app.MapGet("/limit", (IOptionsMonitor<OrderLimits> limits) => limits.CurrentValue.MaxItems);
         app.MapGet("/lock", async (RaftLockProvider locks) =>
         {

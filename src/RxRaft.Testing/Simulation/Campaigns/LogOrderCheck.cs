@@ -64,7 +64,8 @@ internal sealed class LogOrderCheck<TState>(Workload<TState> definition, Applied
 
     private IEnumerable<Step> Replay()
     {
-        var (machine, model) = (definition.StateMachine, definition.Model);
+        IReplicatedMachine<TState> machine = definition.StateMachine;
+        var model = definition.Model;
         var (state, level) = model is null ? (machine.InitialState, machine.MinFeatureLevel) : (model.InitialState, int.MaxValue);
         yield return new(state);
         foreach (var (command, context) in applied.Log)

@@ -13,7 +13,7 @@ internal class StateMachineCluster<TState> : IDisposable
 {
     private readonly Dictionary<LogIndex, TState> statesByIndex = [];
     private readonly IEqualityComparer<TState> stateComparer;
-    private readonly ISerializer<TState> serializer;
+    private readonly RaftStateMachine<TState> stateMachine;
 
     /// <summary>Creates a cluster. No node runs before its <see cref="Cluster"/> is started.</summary>
     /// <param name="options">The nodes, their settings, and the faults of network, storage and clocks.</param>
@@ -26,7 +26,7 @@ internal class StateMachineCluster<TState> : IDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(stateMachine);
-        serializer = stateMachine.StateSerializer;
+        this.stateMachine = stateMachine;
         this.stateComparer = stateComparer ?? new StateComparer<TState>(stateMachine.GetComparedValue);
         Cluster = new SimulatedCluster(options.WithStateMachine(stateMachine), scheduler);
         Cluster.Events.OfType<SimulationEvent.Started>().Subscribe(started => ObserveAppliedStates(started.Node));
@@ -47,7 +47,7 @@ internal class StateMachineCluster<TState> : IDisposable
 
     /// <summary>Returns whether the nodes have had this state after an entry.</summary>
     public bool WasApplied(LogIndex index, TState state) =>
-        statesByIndex.TryGetValue(index, out var actual) && stateComparer.Equals(actual, state);
+        statesByIndex.TryGetValue(index, out var actual) && AreEqual(actual, state);
 
     /// <summary>Returns a random running node.</summary>
     public NodeId ChooseRunningNode(SeededRandom random) => Cluster.RunningNodes[random.NextInt(Cluster.RunningNodes.Count)];
@@ -103,7 +103,7 @@ internal class StateMachineCluster<TState> : IDisposable
     {
         LatestStates = LatestStates.AddOrUpdate(node, (index, state));
         HighestApplied = LogIndex.Max(HighestApplied, index);
-        if (statesByIndex.TryAdd(index, state) || stateComparer.Equals(statesByIndex[index], state)) return;
+        if (statesByIndex.TryAdd(index, state) || AreEqual(statesByIndex[index], state)) return;
 
         throw new InvalidOperationException(Serialize(state).SequenceEqual(Serialize(statesByIndex[index]))
             && ValueDigest.Compute(state) == ValueDigest.Compute(statesByIndex[index])
@@ -113,5 +113,11 @@ internal class StateMachineCluster<TState> : IDisposable
                 + $"they differ in {ValueDifference.Find(statesByIndex[index], state, "state") ?? "their bytes"}");
     }
 
-    private ReadOnlySpan<byte> Serialize(TState state) => serializer.ToBytes(state).Span;
+    private bool AreEqual(TState one, TState other)
+    {
+        using var tables = new TableScope(stateMachine.JsonOptions);
+        return stateComparer.Equals(one, other);
+    }
+
+    private ReadOnlySpan<byte> Serialize(TState state) => stateMachine.StateSerializer.ToBytes(state).Span;
 }

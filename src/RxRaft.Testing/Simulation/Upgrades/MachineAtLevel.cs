@@ -17,6 +17,8 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
 
     public RecordedFormat<RaftResult> Results { get; } = new(stateMachine.ResultSerializer, stateMachine.Contract.Results, level);
 
+    private IReplicatedMachine<TState> AsAtNode => stateMachine;
+
     private CheckDepth Depth => checksDeterminism ? CheckDepth.AllStates : CheckDepth.ChangesInPlace;
 
     private string UpgradeName => TextFormat.Invariant($"UpgradeState to level {level}");
@@ -41,14 +43,14 @@ internal sealed class MachineAtLevel<TState>(RaftStateMachine<TState> stateMachi
 
     /// <summary>Returns the state of a cluster that begins at this level.</summary>
     public TState CreateInitialState() =>
-        level > stateMachine.MinFeatureLevel ? Upgrade(At(level - 1).CreateInitialState()) : RequireSnapshot(stateMachine.InitialState);
+        level > stateMachine.MinFeatureLevel ? Upgrade(At(level - 1).CreateInitialState()) : RequireSnapshot(AsAtNode.InitialState);
 
     /// <summary>Migrates the last state of the previous level's recording to this level.</summary>
     public TState UpgradeRecorded(TState state)
     {
         var upgraded = Upgrade(state);
         At(level - 1).RequireNoRemovedInput(
-            state, UpgradeName, old => States.Inspect(WriteState(stateMachine.UpgradeState(old, level))).Digest);
+            state, UpgradeName, old => States.Inspect(WriteState(AsAtNode.UpgradeState(old, level))).Digest);
         return upgraded;
     }
 

@@ -182,8 +182,11 @@ internal sealed class RecordingReplay<TState>(RaftStateMachine<TState> stateMach
             : "the state differs";
     }
 
-    private string? FindMember(TState recorded, TState state) =>
-        ValueDifference.Find(stateMachine.GetComparedValue(recorded), stateMachine.GetComparedValue(state), "state");
+    private string? FindMember(TState recorded, TState state)
+    {
+        using var tables = new TableScope(stateMachine.JsonOptions);
+        return ValueDifference.Find(stateMachine.GetComparedValue(recorded), stateMachine.GetComparedValue(state), "state");
+    }
 
     private T Read<T>(Func<T> read, string value)
     {

@@ -4,7 +4,6 @@ using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Threading;
-using Google.Protobuf;
 using RxRaft.Wire;
 
 namespace RxRaft;
@@ -39,7 +38,7 @@ internal sealed class RemoteObservations(RequestSender sender)
 
     /// <summary>Begins an observation, which completes when the client is disposed. For any thread.</summary>
     /// <param name="observer">Must be thread-safe and quick.</param>
-    public IObservation Start(Request request, IObserver<ViewUpdate<ByteString>> observer)
+    public IObservation Start(Request request, IObserver<ViewUpdate<RemoteResult>> observer)
     {
         var observation = new Observation(this, request, observer, sender.Closed);
         Loop.Schedule(() => Add(observation));
@@ -149,18 +148,19 @@ internal sealed class RemoteObservations(RequestSender sender)
     }
 
     private sealed class Observation(
-        RemoteObservations owner, Request request, IObserver<ViewUpdate<ByteString>> observer, CancellationToken closed) : IObservation
+        RemoteObservations owner, Request request, IObserver<ViewUpdate<RemoteResult>> observer, CancellationToken closed) : IObservation
     {
         private readonly CancellationTokenRegistration closing =
-            closed.UnsafeRegister(static state => ((IObserver<ViewUpdate<ByteString>>)state!).OnCompleted(), observer);
+            closed.UnsafeRegister(static state => ((IObserver<ViewUpdate<RemoteResult>>)state!).OnCompleted(), observer);
 
         private (NodeConnection Node, ulong Id)? sent;
-        private ViewUpdate<ByteString>? incomplete;
+        private ViewUpdate<RemoteResult>? incomplete;
+        private Dictionary<int, RemoteResult.Rows>? tables;
         private bool isSyncing;
 
         public Request Request => request;
 
-        public IObserver<ViewUpdate<ByteString>> Observer => observer;
+        public IObserver<ViewUpdate<RemoteResult>> Observer => observer;
 
         /// <summary>The number of single observations that it counts as.</summary>
         public int Size => Math.Max(1, request.Observe.View?.Queries.Count ?? 1);
@@ -193,8 +193,8 @@ internal sealed class RemoteObservations(RequestSender sender)
         public void OnValue(Value value)
         {
             var update = incomplete ?? new() { Index = new(value.Index), ClusterIdentity = value.ClusterIdentity };
-            if (value.View is null) update.Results[0] = value.Value_;
-            else foreach (var (position, result) in value.View.Results) update.Results[position] = result;
+            if (value.View is null) update.Results[0] = new RemoteResult.Serialized(value.Value_);
+            else AddResults(value.View, update);
 
             incomplete = value.View is { HasMore: true } ? update : null;
             if (incomplete is null) observer.OnNext(update);
@@ -223,6 +223,16 @@ internal sealed class RemoteObservations(RequestSender sender)
         {
             Attempt.Dispose();
             Place.List?.Remove(Place);
+        }
+
+        private void AddResults(ViewValue view, ViewUpdate<RemoteResult> update)
+        {
+            foreach (var (position, bytes) in view.Results) update.Results[position] = new RemoteResult.Serialized(bytes);
+            foreach (var (position, piece) in view.Rows)
+            {
+                tables ??= [];
+                update.Results[position] = tables[position] = RemoteResult.Rows.Apply(tables.GetValueOrDefault(position), piece);
+            }
         }
     }
 }

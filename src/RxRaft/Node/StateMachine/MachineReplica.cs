@@ -85,7 +85,7 @@ internal sealed class MachineReplica<TState> : IMachineReplica
     public Option<DroppedResults> Restore(Snapshot snapshot, ReadOnlySequence<byte> section)
     {
         var (allocatedBefore, stopwatch) = (Memory.AllocatedBytes, clock.StartStopwatch());
-        var state = ReplicatedStateFormat.Read(stateMachine, section, out var dropped);
+        var state = ReplicatedStateFormat.Read(stateMachine, section, out var dropped, checks.Build);
         var (maxSize, duration) = (section.Length + Memory.AllocatedBytes - allocatedBefore, stopwatch.Elapsed);
         RequireWrittenData(state);
         Restore(snapshot, state);

@@ -16,13 +16,7 @@ internal static class SnapshotSections
         if (states is []) return None;
 
         var dropped = states[0].Write(writer);
-        for (var i = 1; i < states.Count; i++)
-        {
-            var section = new CountingWriter(writer);
-            dropped |= states[i].Write(section);
-            SnapshotBytes.WriteFixed(writer, (ulong)section.Count);
-        }
-
+        for (var i = 1; i < states.Count; i++) SnapshotBytes.WriteLastBlock(writer, section => dropped |= states[i].Write(section));
         return dropped;
     }
 

@@ -52,7 +52,7 @@ internal sealed class StateCopy<TState>(
 
     public string MachineName { get; init; } = StateMachineLevel.Main;
 
-    /// <summary>The build that its snapshot names beside its digest; 0 for a snapshot without a digest.</summary>
+    /// <summary>The build that its snapshot names beside its digest and its pages; 0 for a snapshot without them.</summary>
     public uint Build { get; init; }
 
     public LogIndex LastApplied => state.LastApplied;
@@ -67,6 +67,9 @@ internal sealed class StateCopy<TState>(
     private ulong Contract => StableHash.Add(
         stateMachine.Contract.GetStateHash(state.FeatureLevel), HasOwnFormat ? (ulong)stateMachine.MaxFeatureLevel : 0);
 
+    /// <remarks>At library level 1, RxRaft 0.1.0 must still be able to read the snapshot.</remarks>
+    private uint StoredBuild => state.LibraryLevel == LibraryLevels.First ? 0 : Build;
+
     private bool HasOwnFormat => stateMachine.Contract.State == ContractType.Custom;
 
     private bool HasRemovedMembers =>
@@ -76,7 +79,8 @@ internal sealed class StateCopy<TState>(
 
     public void TakeSample() => sample = verifier.SampleIfMutable(state.State);
 
-    public Option<DroppedResults> Write(IBufferWriter<byte> writer) => verifier.Write(state with { Digest = ComputeForSnapshot() }, writer);
+    public Option<DroppedResults> Write(IBufferWriter<byte> writer) =>
+        verifier.Write(state with { Digest = ComputeForSnapshot() }, writer, StoredBuild);
 
     public void VerifyUnchanged() => verifier.VerifyUnchanged(state.State, sample);
 
@@ -122,6 +126,7 @@ internal sealed class StateCopy<TState>(
     /// <remarks>One node may still have the data of a removed member, while a node that has run the next release has lost it.</remarks>
     private ulong ComputeValueDigest()
     {
+        using var tables = new TableScope(stateMachine.JsonOptions);
         var compared = stateMachine.GetComparedValue(state.State);
         return HasRemovedMembers && Equals(compared, state.State) ? InspectData().Digest : ValueDigest.ComputeForReleases(compared);
     }
@@ -132,10 +137,9 @@ internal sealed class StateCopy<TState>(
         return (data.Digest, data.ContentDigest);
     }
 
-    /// <remarks>At library level 1, RxRaft 0.1.0 must still be able to read the snapshot.</remarks>
     private SnapshotDigest? ComputeForSnapshot()
     {
-        if (Build == 0 || state.LibraryLevel == LibraryLevels.First || maxVerifiedBytes == 0) return null;
+        if (StoredBuild == 0 || maxVerifiedBytes == 0) return null;
 
         try
         {

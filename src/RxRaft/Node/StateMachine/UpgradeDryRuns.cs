@@ -20,7 +20,7 @@ internal sealed record StateUpgrade(string MachineName, int Level, Func<bool> Ru
         return new(current.MachineName, machine.MaxFeatureLevel, () =>
         {
             // An upgrade that changes objects in place must not damage the real state.
-            var upgraded = machine.AllowsMutableTypes ? machine.StateSerializer.Deserialize(machine.StateSerializer.ToBytes(state)) : state;
+            var upgraded = machine.AllowsMutableTypes ? machine.StateSerializer.CreateCopy(state) : state;
             var verifier = new SnapshotVerifier<TState>(machine, maxVerifiedBytes);
 
             // The cluster may stay at any of the levels, and takes a snapshot there.

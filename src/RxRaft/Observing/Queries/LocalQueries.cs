@@ -119,7 +119,10 @@ internal sealed class LocalQueries<TState>(
 
         protected override object GetFingerprint(QueryValue value) => value.Fingerprint;
 
-        protected override object? ReadResult(int position, QueryValue value) => owner.ReadResult(View, position, value.GetBytes());
+        protected override object? ReadResult(int position, QueryValue value) =>
+            value.Rows is { } rows && rows.GetType() == View.GetTableType(position)
+                ? rows
+                : owner.ReadResult(View, position, value.GetBytes());
     }
 
     /// <summary>Passes the state on without serializing it.</summary>

@@ -10,6 +10,9 @@ internal sealed class QuerySerializers(ISerializerSource source, Assembly[] appl
     private readonly JsonSerializerOptions options = FallbackContracts.ForQueries(source.JsonOptions);
     private readonly ConcurrentDictionary<Type, object> byType = new();
 
+    /// <summary>Those with which the tables of the state keep their rows.</summary>
+    public JsonSerializerOptions StateOptions => source.JsonOptions;
+
     public static QuerySerializers Of<TState>(IStateMachine<TState> machine) =>
         new(machine, StateMachineOptions.FindAssemblies(machine.ApplicationType, typeof(TState)));
 

@@ -67,7 +67,7 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
             var found = Find(calls[position]);
             if (found.Case is not RaftQuery query) return (Rejected)found;
 
-            subscriptions[position] = new(query, calls[position].Argument, position);
+            subscriptions[position] = new(query, calls[position].Argument, position) { TakesRows = calls[position].TakesRows };
         }
 
         return subscriptions;
@@ -102,7 +102,8 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
     public Rejected DescribeFailure(string name, Exception failure)
     {
         var subject = name.Length == 0 ? "the whole state" : $"the query '{name}'";
-        return new(RejectionCause.QueryFailed, $"{subject} has failed at {node}: {Handshake.SanitizeForLog(failure.Message)}");
+        var cause = failure is InvalidCursorException ? RejectionCause.InvalidValue : RejectionCause.QueryFailed;
+        return new(cause, $"{subject} has failed at {node}: {Handshake.SanitizeForLog(failure.Message)}");
     }
 
     private TOut RunFilter<TIn, TOut>(string name, Func<TIn, TOut> function, TIn input)
@@ -139,6 +140,9 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
 /// <param name="Definition">That of a local caller. A node that serves no clients has no list of queries, and runs this one.</param>
 internal readonly record struct QueryCall(string Name, ReadOnlyMemory<byte> Argument, RaftQuery? Definition = null)
 {
+    /// <inheritdoc cref="QuerySubscription.TakesRows"/>
+    public bool TakesRows { get; init; }
+
     /// <exception cref="ArgumentException">The serializer has thrown the inner exception.</exception>
     public static QueryCall Create<TArgument>(RaftQuery query, TArgument argument, ISerializer<TArgument> serializer)
     {

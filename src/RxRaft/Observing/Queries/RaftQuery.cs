@@ -23,7 +23,10 @@ public abstract class RaftQuery
     /// <summary>Null for a filter.</summary>
     internal virtual Type? ResultType => null;
 
-    /// <summary>What <c>ChangedBy</c> has declared. Without a rule, every new state may change every result.</summary>
+    /// <summary>The function of the application, whose first parameter is the state; null if the query reads the whole state.</summary>
+    internal Delegate? Function { get; private protected init; }
+
+    /// <summary>What <c>ChangedBy</c> has declared. Without a rule, every new state may change every result, except in tables.</summary>
     internal ImmutableArray<ChangeRule> Rules { get; private protected set; } = [];
 
     /// <summary>Returns the query without a name, which reads the whole state.</summary>
@@ -65,7 +68,7 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(read);
-        Read = read;
+        Function = Read = read;
     }
 
     /// <summary>Defines the query without a name, which reads the whole state.</summary>
@@ -177,11 +180,13 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
             if (!keys.Contains(key)) keys.Add(key);
         }
 
-        return new LiveResult<TState, TArgument, TResult>(Read, value, serializers.ForResult(this))
-        {
-            Argument = argument,
-            Keys = [.. keys],
-        };
+        var serializer = serializers.ForResult(this);
+        var read = BindRead(serializers);
+        LiveResult result = TableTypes.IsTable(typeof(TResult))
+            ? new LiveRows<TState, TArgument, TResult>(read, value, serializer, serializers.StateOptions) { Argument = argument }
+            : new LiveResult<TState, TArgument, TResult>(read, value, serializer) { Argument = argument };
+        result.Keys = [.. keys];
+        return result;
     }
 
     internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument, QuerySerializers serializers)
@@ -190,6 +195,7 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
         return (state, writer) =>
         {
             using var culture = InvariantScope.Enter();     // a lazy sequence runs while it is written
+            using var tables = new TableScope(serializers.StateOptions, TableScope.LevelOfQueries);
             serializers.ForResult(this).Serialize(Read((TState)state!, value), writer);
         };
     }
@@ -204,11 +210,20 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     internal TResult Evaluate(TState state, TArgument argument)
     {
         using var culture = InvariantScope.Enter();
+        using var tables = new TableScope(TableScope.Options, TableScope.LevelOfQueries);
         return Read(state, argument);
     }
 
     internal override bool HasBinaryArgument(QuerySerializers serializers) => typeof(TArgument).IsValueType
         && typeof(TArgument) != typeof(Unit) && serializers.ForArgument(this) is not SystemTextJsonSerializer<TArgument>;
+
+    /// <summary>Returns <see cref="Read"/> in a form that may create tables.</summary>
+    private Func<TState, TArgument, TResult> BindRead(QuerySerializers serializers) =>
+        !TableTypes.MayContainTable(typeof(TState)) ? Read : (state, argument) =>
+        {
+            using var tables = new TableScope(serializers.StateOptions, TableScope.LevelOfQueries);
+            return Read(state, argument);
+        };
 
     private RaftQuery<TState, TArgument, TResult> Add(ChangeRule rule)
     {
@@ -227,6 +242,7 @@ public sealed class RaftQuery<TState, TResult> : RaftQuery<TState, Unit, TResult
     public RaftQuery(string name, Func<TState, TResult> read) : base(name, (state, _) => read(state))
     {
         ArgumentNullException.ThrowIfNull(read);
+        Function = read;
         ArgumentSerializer = new NoArgument();
     }
 

@@ -125,7 +125,7 @@ internal sealed class CollectionKind
 
     /// <inheritdoc cref="IsLibraryClass"/>
     /// <remarks>The compiler's classes are known by their names, because a native program keeps no attributes of them.</remarks>
-    public static bool IsOfLibrary(Type type) => ValueShape.IsLibraryType(type)
+    public static bool IsOfLibrary(Type type) => ValueShape.IsLibraryType(type) || type.IsAssignableTo(typeof(IRowRange))
         || type.Name.StartsWith("<>", StringComparison.Ordinal) || (type.IsNested && type.Name.StartsWith('<'));
 
     /// <summary>Returns the collection behind one that <see cref="IsWrapper"/>.</summary>

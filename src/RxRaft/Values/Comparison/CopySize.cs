@@ -25,6 +25,7 @@ internal readonly record struct CopySize(long Whole, long Sharing)
         ReadOnlyMemory<byte> bytes => ArrayBytes + bytes.Length,
         Memory<byte> bytes => ArrayBytes + bytes.Length,
         Google.Protobuf.ByteString bytes => ObjectBytes + ArrayBytes + bytes.Length,
+        ITable table => ObjectBytes + table.Bytes,
         ImmutableArray<byte> { IsDefault: true } => FieldBytes,
         bool or byte => sizeof(byte),
         char or short => sizeof(short),

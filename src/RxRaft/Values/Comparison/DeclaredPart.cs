@@ -65,7 +65,7 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
 
     /// <summary>Returns whether the fields of a type say nothing about its data, so that only its type arguments count.</summary>
     private static bool IsOpaque(Type type) =>
-        ValueShape.IsLibraryType(type) || ScalarDigests.IsKnownById(type) || type == typeof(RaftResult);
+        ValueShape.IsLibraryType(type) || ScalarDigests.IsKnownById(type) || type == typeof(RaftResult) || TableTypes.IsTable(type);
 
     private static List<DeclaredPart> Walk(Type type, string path, Func<DeclaredPart, bool> isIncluded)
     {

@@ -24,9 +24,12 @@ internal static class SameValue
     public static bool IsSameState<T>(T? first, T? second) =>
         RuntimeHelpers.Equals(first, second) || (first is ValueType one && second is ValueType other && IsSameStruct(one, other));
 
+    /// <returns>Null if the fields that reflection shows may not be the whole value.</returns>
+    public static FieldInfo[]? FindFields(Type type) => Fields.GetOrAdd(type, ReadFields);
+
     /// <remarks>Its bits alone do not tell, because the padding between its fields may differ.</remarks>
     private static bool IsSameStruct(ValueType first, ValueType second) =>
-        first.GetType() == second.GetType() && Fields.GetOrAdd(first.GetType(), FindFields) is { } fields
+        first.GetType() == second.GetType() && FindFields(first.GetType()) is { } fields
         && System.Array.TrueForAll(fields, field => IsSameState(field.GetValue(first), field.GetValue(second)));
 
     private static bool IsProven(object? first, object? second, int depth)
@@ -36,6 +39,7 @@ internal static class SameValue
 
         return first switch
         {
+            ITable table => table.Rows == ((ITable)second).Rows,
             string text => text == (string)second,
             byte[] bytes => bytes.AsSpan().SequenceEqual((byte[])second),
             System.Array items => HaveSameItems(items, (System.Array)second, depth - 1),
@@ -54,15 +58,14 @@ internal static class SameValue
 
     private static bool HaveSameFields(object first, object second, int depth)
     {
-        if (Fields.GetOrAdd(first.GetType(), FindFields) is not { } fields) return false;
+        if (FindFields(first.GetType()) is not { } fields) return false;
 
         foreach (var field in fields)
             if (!IsProven(field.GetValue(first), field.GetValue(second), depth)) return false;
         return true;
     }
 
-    /// <returns>Null if the fields that reflection shows may not be the whole value.</returns>
-    private static FieldInfo[]? FindFields(Type type)
+    private static FieldInfo[]? ReadFields(Type type)
     {
         var isBuffer = type.IsDefined(typeof(InlineArrayAttribute)) || type.IsDefined(typeof(UnsafeValueTypeAttribute));
         return type.IsPrimitive || type.IsEnum || isBuffer || type.IsAssignableTo(typeof(Delegate)) || !IsKept(type)

@@ -33,9 +33,9 @@ internal static class ValueDifference
         check == CopyCheck.EqualsOrContent && AreDeclaredEqual(original, copy) ? null : FindInContent(original, copy, path);
 
     /// <summary>Says where and how the copy of a state differs from its original, and what to write instead. They must differ.</summary>
-    public static string DescribeLoss(object? original, object? copy)
+    public static string DescribeLoss(object? original, object? copy, string path = "state")
     {
-        (var path, original, copy) = Locate(original, copy, "state");
+        (path, original, copy) = Locate(original, copy, path);
         var (expected, actual) = (DescribeCollection(original), DescribeCollection(copy));
         if (expected is null || actual is null || expected == actual)
             return $"{path} is read back with another value: "

@@ -127,7 +127,11 @@ internal sealed class ValueDigest
         if (purpose == Purpose.Inspection && isNull) size += CopySize.OfNull;
         if (isNull) return NullDigest;
 
+        // The digest of a table depends on its JSON options, and the copy of a message may have others.
+        if (purpose == Purpose.Content && value is ITable rows) value = rows.Cast<object>();
+
         (value, var shape) = ValueShape.Of(value!);
+        if (purpose == Purpose.Inspection && value is ITable { Rows.Count: > 0 } table) dictionaries?.AddTable(TableScope.Adopt(table));
         if (purpose == Purpose.Inspection && machineDependence is null && shape.FindMachineDependence(value) is { } dependence)
             machineDependence = $"{string.Concat(frames.Take(depth).Select(frame => frame.CurrentPartName))} {dependence}";
 

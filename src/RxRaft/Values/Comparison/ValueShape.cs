@@ -77,6 +77,7 @@ internal sealed class ValueShape
     {
         if (ScalarDigests.Find(type) is { } digest)
             return new() { GetScalarDigest = digest, IsImmutable = IsImmutableScalar(type) };
+        if (TableTypes.IsTable(type)) return new() { GetScalarDigest = GetTableDigest, IsImmutable = true };
         if (type == typeof(JsonElement) || type.IsAssignableTo(typeof(JsonNode)))
             return new() { Members = [new("Json", type, ReadJson)] };
         if (type == typeof(RaftResult))
@@ -126,6 +127,10 @@ internal sealed class ValueShape
                 : 0,
         };
     }
+
+    /// <remarks>An empty table has no format yet, and needs none for this.</remarks>
+    private static ulong GetTableDigest(object value) =>
+        value is ITable { Rows.Count: > 0 } table ? TableScope.Adopt(table).Content.Digest : 0;
 
     private static int GetOptionalBytes(Type type) =>
         IsOneOf(type, typeof(Nullable<>), typeof(Option<>)) ? Math.Max(0, RuntimeHelpers.SizeOf(type.TypeHandle) - sizeof(long)) : 0;

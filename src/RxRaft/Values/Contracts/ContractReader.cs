@@ -33,6 +33,14 @@ internal sealed class ContractReader
         lock (reader.known) return reader.Get(type);
     }
 
+    /// <summary>Returns the contract of a dictionary, for which the options need have none. Thread-safe.</summary>
+    public static ContractType ReadMap(Type key, Type value, JsonSerializerOptions options)
+    {
+        var map = CreateMap(options);
+        map.Parts = [new("key", Read(key, options)), new("value", Read(value, options))];
+        return map;
+    }
+
     public static FeatureLevelAttribute GetLevels(MemberInfo declaration) =>
         declaration.GetCustomAttribute<FeatureLevelAttribute>(inherit: false) ?? FeatureLevelAttribute.Always;
 
@@ -46,6 +54,12 @@ internal sealed class ContractReader
     }
 
     private static ContractType Create(ContractForm form, string kind, params ContractPart[] parts) => new(form, kind) { Parts = parts };
+
+    private static ContractType CreateMap(JsonSerializerOptions options) =>
+        new(ContractForm.Map, "map") { PairNames = GetPairNames(options) };
+
+    private static (string, string) GetPairNames(JsonSerializerOptions options) =>
+        (options.ConvertName("Item1"), options.ConvertName("Item2"));
 
     private ContractType Get(Type type, JsonNumberHandling? numbers = null)
     {
@@ -81,6 +95,7 @@ internal sealed class ContractReader
                 },
                 () => ReadMembers(info).Concat(ReadDerivedTypes(info)));
         if (converter is ICaseConverter union) return (new(ContractForm.Cases, "one of"), () => ReadCases(union));
+        if (converter is ITableConverter) return (CreateMap(options), () => ReadTable(type.GenericTypeArguments));
 
         Type[] items = info.ElementType is { } element ? (info.KeyType is { } key ? [key, element] : [element])
             : LanguageExtConverters.Contains(converter) ? LanguageExtConverters.GetItemTypes(type)
@@ -124,7 +139,7 @@ internal sealed class ContractReader
         var type = info.Type;
         if (ValueShape.IsOneOf(type, typeof(Option<>))) return new(ContractForm.List, "option");
 
-        var pairNames = (info.Options.ConvertName("Item1"), info.Options.ConvertName("Item2"));
+        var pairNames = GetPairNames(info.Options);
         if (isMap && LanguageExtConverters.Contains(info.Converter))
             return new(ContractForm.Map, "list of pairs") { PairNames = pairNames };
         if (info.Kind == JsonTypeInfoKind.None && !ValueShape.IsLibraryType(type))
@@ -157,6 +172,15 @@ internal sealed class ContractReader
             yield return new(written.ToString(), meaning) { Source = $"{info.Type.Name}.{value.Field.Name}", Levels = value.Levels };
         }
     }
+
+    /// <remarks>A unique index refuses commands, so all nodes must have it. Its name sorts after the two parts of any map.</remarks>
+    private IEnumerable<ContractPart> ReadTable(Type[] keyAndRow) =>
+    [
+        new("key", Get(keyAndRow[0])),
+        new("value", Get(keyAndRow[1])),
+        .. DeclaredIndex.FindAll(keyAndRow[1]).Where(index => index.Definition.IsUnique).Select(index =>
+            new ContractPart($"with unique {index.StoredName}", Type: null) { Source = index.Source, Levels = index.Levels }),
+    ];
 
     private IEnumerable<ContractPart> ReadMembers(JsonTypeInfo info) =>
         from property in info.Properties

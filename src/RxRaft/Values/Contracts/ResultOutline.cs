@@ -66,7 +66,7 @@ internal ref struct ResultOutline(int level)
         if (value is null or Enum || (!isInDigest && !IsSmall)) return;
 
         (value, var shape) = ValueShape.Of(value);
-        if (shape.GetScalarDigest is { } getDigest)
+        if (shape.GetScalarDigest is { } getDigest && value is not ITable)
         {
             var length = GetLength(value);
             parts += length / PartLength;
@@ -77,16 +77,15 @@ internal ref struct ResultOutline(int level)
         if (depth > 2 * MaxDepth) parts++;
         foreach (var (member, levels) in Members.GetOrAdd(value.GetType(), FindMembers))
             if (levels.Added <= level && level < levels.Removed) Visit(member.Read(value), depth + 1);
-        if (shape.GetItems is not { } getItems) return;
+        if ((value as ITable ?? shape.GetItems?.Invoke(value)) is not { } items) return;
 
-        var items = getItems(value);
         if (isInDigest) Add((ulong)Count(items));
         VisitItems(items, Math.Max(depth, MaxDepth) + 1);
     }
 
     /// <remarks>The class must not count: a snapshot reads a lazy query back as a list.</remarks>
     private static int Count(IEnumerable items) =>
-        items is ICollection collection ? Math.Min(collection.Count, MaxCount) : items.Cast<object>().Take(MaxCount).Count();
+        Math.Min(MaxCount, (items as ICollection)?.Count ?? (items as ITable)?.Rows.Count ?? items.Cast<object>().Take(MaxCount).Count());
 
     private void VisitItems(IEnumerable items, int depth)
     {

@@ -57,7 +57,8 @@ internal sealed class StoredData : IBufferWriter<byte>
     public static StoredData Inspect<T>(ISerializer<T> serializer, T value, ContractType type, int level)
     {
         var data = new StoredData(type, level, isKnownJson: serializer is SystemTextJsonSerializer<T>);
-        serializer.Serialize(value, data);
+        if (serializer is SystemTextJsonSerializer<T> { HasTables: true } json) json.SerializeState(value, data, new TableSums(data));
+        else serializer.Serialize(value, data);
         data.Read(isLast: true);
         return data;
     }
@@ -87,8 +88,26 @@ internal sealed class StoredData : IBufferWriter<byte>
     public static StoredData InspectJson(ReadOnlySpan<byte> json, ContractType type, int level)
     {
         var data = new StoredData(type, level, isKnownJson: true);
-        var reader = new Utf8JsonReader(json, isFinalBlock: true, data.readerState);
-        while (reader.Read()) data.Add(reader.TokenType, Unescape(ref reader));
+        data.AddAll(json);
+        return data;
+    }
+
+    /// <summary>Inspects one entry of a map. The digests of the map's entries add up to those of its content.</summary>
+    public static StoredData InspectEntry(ReadOnlySpan<byte> entry, ContractType map, int level)
+    {
+        var data = new StoredData(map, level, isKnownJson: true);
+        var isPair = JsonEntries.IsPair(entry);
+        data.scope = Open(map, isArray: isPair);
+        if (!isPair)
+        {
+            var nameLength = JsonEntries.GetNameLength(entry);
+            var name = new Utf8JsonReader(entry[..(nameLength - 1)]);
+            name.Read();
+            data.BeginMember(Unescape(ref name));
+            entry = entry[nameLength..];
+        }
+
+        data.AddAll(entry);
         return data;
     }
 
@@ -126,6 +145,12 @@ internal sealed class StoredData : IBufferWriter<byte>
         var needed = Math.Max(2L * unreadCount + size, Math.Min(2L * buffer.Length, MaxUsualBuffer));
         if (buffer.Length < needed) System.Array.Resize(ref buffer, (int)Math.Min(System.Array.MaxLength, needed));
         return buffer.AsMemory(unreadCount);
+    }
+
+    private void AddAll(ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json, isFinalBlock: true, readerState);
+        while (reader.Read()) Add(reader.TokenType, Unescape(ref reader));
     }
 
     private void Read(bool isLast)
@@ -267,6 +292,21 @@ internal sealed class StoredData : IBufferWriter<byte>
         scope.LastValue = (token, exact, content);
         scope.Digest = ValueDigest.AddItem(scope.Digest, StableHash.Add(name, value), scope.IsOrdered);
         scope.Content = ValueDigest.AddItem(scope.Content, namedContent, scope.IsOrdered && !IsResult);
+    }
+
+    /// <summary>Takes the sums that a table has kept, in place of its entries.</summary>
+    private sealed class TableSums(StoredData data) : TableSink
+    {
+        public override void Write(Utf8JsonWriter writer, ITable table)
+        {
+            var hasPairs = HasPairs(table);
+            WriteStart(writer, hasPairs);
+            writer.Flush();
+            data.Read(isLast: false);
+            (data.scope.Digest, data.scope.Content, var usedParts) = table.Digests.Read(table.Content.Sums, data.level);
+            foreach (var part in data.scope.Type is null ? [] : usedParts) data.Note(part);
+            WriteEnd(writer, hasPairs);
+        }
     }
 
     /// <summary>An object or array that is open, or the whole document.</summary>

@@ -66,7 +66,7 @@ internal sealed class DeterminismCheck<TState>(
         if (!before.MayRepeat) return changed;
 
         var reordered = Evaluate(() => CreateRewriter(HashOrder.ReversedExceptInComparisons).Rewrite(Restore(state).Copy))!;
-        var other = OtherCulture.Run(() => change(reordered));
+        var other = OtherCulture.Run(() => ReorderedRows.Run(HashOrder.ReversedExceptInComparisons, tries, () => change(reordered)));
         if (Evaluate(() => FindDifference(changed, CreateRewriter(HashOrder.Original).Rewrite(other))) is { } path)
             report($"{method} gives a different {path} at another node. It must not "
                 + "depend on a clock, the order of strings or of a hash collection, or the shape of a tree");
@@ -131,8 +131,8 @@ internal sealed class DeterminismCheck<TState>(
         var reordered = rewriter.Rewrite(state);
         if (!rewriter.HasChanges) return false;
 
-        var other = CreateRewriter(HashOrder.Original).Rewrite(FindTimer(reordered));
-        return ValueDigest.Compute(timer) != ValueDigest.Compute(other);
+        var other = ReorderedRows.Run(HashOrder.ReversedExceptInComparisons, tries, () => FindTimer(reordered));
+        return ValueDigest.Compute(timer) != ValueDigest.Compute(CreateRewriter(HashOrder.Original).Rewrite(other));
     }
 
     private object? FindTimer(TState state)
@@ -180,7 +180,7 @@ internal sealed class DeterminismCheck<TState>(
     {
         try
         {
-            var copy = StateSerializer.Deserialize(StateSerializer.ToBytes(state));
+            var copy = StateSerializer.CreateCopy(state);
             return FindDifference(state, copy) is null
                 ? (state, copy, null)
                 : (state, state, ValueDifference.DescribeLoss(GetComparedValue(state), GetComparedValue(copy)));
@@ -199,7 +199,7 @@ internal sealed class DeterminismCheck<TState>(
         LastValueCount = rewriter.ValueCount;
         if (!rewriter.HasChanges) return null;
 
-        var reordered = Execute(input.State, input.Command, context);
+        var reordered = ReorderedRows.Run(order, tries, () => Execute(input.State, input.Command, context));
         return FindDifference(execution, reordered with { Output = CreateRewriter(HashOrder.Original).Rewrite(reordered.Output) });
     }
 
@@ -235,8 +235,11 @@ internal sealed class DeterminismCheck<TState>(
                 && !ValueDifference.AreDeclaredEqual(result, otherResult) ? path : null);
     }
 
-    private string? FindDifference(TState one, TState other) =>
-        ValueDifference.Find(GetComparedValue(one), GetComparedValue(other), "state");
+    private string? FindDifference(TState one, TState other)
+    {
+        using var tables = new TableScope(stateMachine.JsonOptions);
+        return ValueDifference.Find(GetComparedValue(one), GetComparedValue(other), "state");
+    }
 
     private HashOrderRewriter CreateRewriter(HashOrder order) => new(order, tries);
 

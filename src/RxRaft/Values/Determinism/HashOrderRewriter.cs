@@ -52,7 +52,8 @@ internal sealed class HashOrderRewriter(HashOrder order, IHashTries? tries)
 
     private object? Visit(object? value)
     {
-        if (value is null or Delegate or MemberInfo or Exception) return value;
+        HasChanges |= value is ITable { MayHaveHashOrder: true };       // see ReorderedRows
+        if (value is null or Delegate or MemberInfo or Exception or ITable) return value;
 
         ValueCount++;
         if (IsScalar(value.GetType()) || !RuntimeHelpers.TryEnsureSufficientExecutionStack()) return value;

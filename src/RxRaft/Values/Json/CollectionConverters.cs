@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections.Frozen;
 using System.Collections.Generic;
 using System.Collections.Immutable;
@@ -263,11 +262,9 @@ internal sealed class CollectionConverters(JsonForm form) : JsonConverterFactory
         private readonly JsonTypeInfo<LargeDictionaries.Collector<TKey, TValue>> collector =
             settings.Configure(CreateCollectorContract(settings.Options));
 
-        private bool? areKeysNames;
+        private readonly JsonEntries<TKey, TValue> single = new(settings.Options);
 
         static DictionaryConverter() => SinglePassJson.AddContract(CreateCollectorContract);
-
-        private JsonTypeInfo<JsonPair<TKey, TValue>> Pair => field ??= JsonPair<TKey, TValue>.CreateContract(dictionary.Options);
 
         protected override bool CanCreate(CollectionLabel label) => DictionaryFactory<TKey, TValue>.CanCreate(label);
 
@@ -292,7 +289,7 @@ internal sealed class CollectionConverters(JsonForm form) : JsonConverterFactory
             }
 
             writer.WriteStartArray();
-            foreach (var (key, item) in value) JsonSerializer.Serialize(writer, new() { Key = key, Value = item }, Pair);
+            foreach (var (key, item) in value) single.Write(writer, key, item);
             writer.WriteEndArray();
         }
 
@@ -308,7 +305,7 @@ internal sealed class CollectionConverters(JsonForm form) : JsonConverterFactory
             var entries = contract.CreateObject!();
             while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
             {
-                var (key, value) = JsonPair<TKey, TValue>.ToTuple(JsonSerializer.Deserialize(ref reader, Pair));
+                var (key, value) = single.Read(ref reader);
                 entries[key] = value;
             }
 
@@ -316,30 +313,6 @@ internal sealed class CollectionConverters(JsonForm form) : JsonConverterFactory
         }
 
         private bool AreKeysNames(TCollection entries) => FallbackContracts.IsScalar(typeof(TKey))
-            || (dictionary.Options.GetTypeInfo<TKey>() is { Kind: JsonTypeInfoKind.None, Converter: JsonConverter<TKey> converter }
-                && (!entries.Any() || (areKeysNames ??= CanConvertName(converter, entries.First().Key))));
-
-        /// <remarks>A converter does not say whether it supports names, and a native program cannot see its overrides.</remarks>
-        private bool CanConvertName(JsonConverter<TKey> converter, TKey key)
-        {
-            var json = new ArrayBufferWriter<byte>();
-            using var writer = new Utf8JsonWriter(json);
-            writer.WriteStartObject();
-            try
-            {
-                converter.WriteAsPropertyName(writer, key, dictionary.Options);
-                writer.WriteNullValue();
-                writer.Flush();
-                var reader = new Utf8JsonReader(json.WrittenSpan);
-                reader.Read();
-                reader.Read();
-                converter.ReadAsPropertyName(ref reader, typeof(TKey), dictionary.Options);
-                return true;
-            }
-            catch (Exception failure) when (failure is NotSupportedException or JsonException)      // NodaTime throws the second
-            {
-                return false;
-            }
-        }
+            || (single.MayKeysBeNames && (!entries.Any() || single.AreKeysNames(entries.First().Key)));
     }
 }

@@ -123,6 +123,7 @@ internal sealed class JsonContractCheck
             else if (contract.Kind != JsonTypeInfoKind.None) CheckCollection(contract, path);
             else if (isBuiltIn && FindUnsupported(type) is { } problem) problems.Add($"{path} {problem}");
             else if (contract.Converter is ICaseConverter union) CheckCases(union, path);
+            else if (contract.Converter is ITableConverter) CheckTable(type, path);
             else if (LanguageExtConverters.Contains(contract.Converter)) CheckLanguageExt(contract, path);
             else if (CollectionConverters.Contains(contract.Converter))
                 CheckItems(contract, type.GenericTypeArguments is [var key, _] ? key : null, type.GenericTypeArguments[^1], path);
@@ -220,6 +221,21 @@ internal sealed class JsonContractCheck
         var isCompared = key.GetInterfaces().Any(parent => parent.Name.StartsWith(nameof(IComparable), StringComparison.Ordinal));
         if (!isCompared && key.GetMethod(nameof(GetHashCode), [])?.DeclaringType == typeof(object))
             problems.Add($"{path} has the type {key.Name}, which compares references, so a copy would not be found: use a record");
+    }
+
+    private void CheckTable(Type table, string path)
+    {
+        var (key, row) = (table.GenericTypeArguments[0], table.GenericTypeArguments[1]);
+        CheckType(key, $"{path}[].Key");
+        CheckType(row, $"{path}[]");
+        try
+        {
+            _ = (KeyEncoding.For(key), DeclaredIndex.FindAll(row));
+        }
+        catch (NotSupportedException failure)
+        {
+            problems.Add($"{path} is a table, and {failure.Message}");
+        }
     }
 
     private void CheckLanguageExt(JsonTypeInfo contract, string path)

@@ -25,6 +25,12 @@ internal sealed class LargeDictionaries
 
     public bool CanBeShared => byItems.Count > 0 && !areItemsMutable;
 
+    /// <summary>The tables of the state, by their <see cref="SnapshotPages.GetIdentity"/>. A copy can always share them.</summary>
+    public Dictionary<ulong, TableContent> Tables { get; } = [];
+
+    /// <summary>The part of the state's <see cref="CopySize"/> that is in tables.</summary>
+    public long TableBytes { get; private set; }
+
     /// <summary>Whether a dictionary with this label cannot be changed in place, so that a copy may share it.</summary>
     public static bool IsImmutable(CollectionLabel label) => label.Name is nameof(ImmutableDictionary) or nameof(ImmutableSortedDictionary);
 
@@ -43,6 +49,12 @@ internal sealed class LargeDictionaries
         digests[collection] = digest;
         areItemsMutable |= hasMutableParts;
         return true;
+    }
+
+    public void AddTable(ITable table)
+    {
+        Tables[SnapshotPages.GetIdentity(table)] = table.Content;
+        TableBytes += table.Bytes;
     }
 
     /// <summary>Returns the digest of one of these dictionaries; null for any other object.</summary>

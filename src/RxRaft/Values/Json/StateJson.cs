@@ -40,11 +40,12 @@ internal static class StateJson
     public static string ConvertName(this JsonSerializerOptions options, string name) =>
         options.PropertyNamingPolicy?.ConvertName(name) ?? name;
 
-    /// <summary>Adds support for tuples, typed keys and the types of LanguageExt to options.</summary>
+    /// <summary>Adds support for tuples, typed keys, tables and the types of LanguageExt to options.</summary>
     /// <param name="form">That of the collections.</param>
-    public static void AddTypes(JsonSerializerOptions options, JsonForm form)
+    public static void AddTypes(JsonSerializerOptions options, JsonForm form, TableConverters tables)
     {
         var collections = new CollectionConverters(form);
+        options.Converters.Add(tables);
         options.Converters.Add(new LanguageExtConverters());
         options.Converters.Add(new ResultConverters());
         options.Converters.Add(new ErrorConverter());
@@ -65,7 +66,7 @@ internal static class StateJson
         if (copy.MaxDepth == 0) copy.MaxDepth = ValueDepth.Default;
 
         // A converter begins a new scope of references, and the JSON of references could not be told from that of labels.
-        AddTypes(copy, options.ReferenceHandler is null ? form : JsonForm.Plain);
+        AddTypes(copy, options.ReferenceHandler is null ? form : JsonForm.Plain, new(options, form));
 
         foreach (var converter in options.Converters.Where(converter => EnumNames.Replaces(converter.GetType())))
             copy.Converters.Remove(converter);
@@ -97,6 +98,8 @@ internal static class StateJson
 
         var times = copy.Converters.OfType<DateTimeConverter>().First();
         copy.Converters[copy.Converters.IndexOf(times)] = times.ForOtherMachines();
+        var tables = copy.Converters.OfType<TableConverters>().First();
+        if (source == ValueSource.Request) copy.Converters[copy.Converters.IndexOf(tables)] = tables.ForRequests();
         copy.MakeReadOnly();
         return copy;
     }

@@ -181,8 +181,9 @@ internal static class StoredMembers
         && collection.Equals(RuntimeHelpers.GetUninitializedObject(collection.GetType()));
 
     /// <summary>Returns whether a collection is empty. This check avoids computing the digest of a large collection.</summary>
-    private static bool IsEmpty(object collection) =>
-        ValueShape.For(collection.GetType()).GetItems?.Invoke(collection).Cast<object?>().Any() != true;
+    private static bool IsEmpty(object collection) => collection is ITable table
+        ? table.Rows.Count == 0
+        : ValueShape.For(collection.GetType()).GetItems?.Invoke(collection).Cast<object?>().Any() != true;
 
     /// <remarks>On a positional record, an attribute belongs to the parameter of the record that declares the member.</remarks>
     private static T? FindAttribute<T>(JsonPropertyInfo property) where T : Attribute

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Generic;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -16,7 +17,7 @@ namespace RxRaft;
 /// As the serializer of a command, result or query, it also keeps local times,
 /// <see cref="StringComparer.OrdinalIgnoreCase"/> and texts with half a surrogate pair. Thread-safe.
 /// </remarks>
-public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IMessageSerializer<T>
+public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IMessageSerializer<T>, IPagedSerializer<T>
 {
     private readonly JsonSerializerOptions given;
     private readonly JsonSerializerOptions extended;
@@ -44,6 +45,11 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IMessageSerial
 
     /// <summary>The options from which the stored contract is read. The labels of a message are no part of it.</summary>
     internal JsonSerializerOptions Options => plain?.Options ?? extended;
+
+    /// <summary>Whether it writes a state that can contain a table.</summary>
+    internal bool HasTables => form == JsonForm.State && TableTypes.MayContainTable(typeof(T));
+
+    bool IPagedSerializer<T>.HasPages => HasTables;
 
     /// <summary>Creates a serializer for states.</summary>
     /// <remarks>
@@ -93,6 +99,35 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IMessageSerial
     bool IMessageSerializer<T>.IsTooDeepForLevel1(ReadOnlyMemory<byte> bytes) =>
         given.MaxDepth == 0 && ValueDepth.Exceeds(bytes.Span, ValueDepth.AtLevel1);
 
+    Action<IBufferWriter<byte>> IPagedSerializer<T>.SerializeWithPages(T value, IBufferWriter<byte> writer)
+    {
+        var pages = new SnapshotPages();
+        SerializeState(value, writer, pages);
+        return pages.WriteSection;
+    }
+
+    T IPagedSerializer<T>.DeserializeWithPages(ReadOnlySequence<byte> bytes, ReadOnlySequence<byte> pages) =>
+        DeserializeWithPages(bytes, pages, known: null);
+
+    /// <inheritdoc cref="SnapshotPagesReader.Read" path="/*[not(self::summary)]"/>
+    internal T DeserializeWithPages(
+        ReadOnlySequence<byte> json, ReadOnlySequence<byte> section, IReadOnlyDictionary<ulong, TableContent>? known)
+    {
+        var (tables, rest) = SnapshotPagesReader.Read(json, section, known);
+        return tables.Fill(() => DeserializeSequence(rest));
+    }
+
+    /// <summary>Writes a state, and leaves its tables to a sink.</summary>
+    internal void SerializeState(T value, IBufferWriter<byte> writer, TableSink tables) => Write(value, writer, tables);
+
+    /// <summary>Writes a state without the rows of its tables, and returns the function that reads it back with the same rows.</summary>
+    internal Func<ReadOnlySequence<byte>, T> SerializeWithoutRows(T value, IBufferWriter<byte> writer)
+    {
+        var tables = new TableHoles([]);
+        SerializeState(value, writer, tables);
+        return bytes => tables.Fill(() => DeserializeSequence(bytes));
+    }
+
     /// <summary>Returns a serializer with the same options that writes <see cref="JsonForm.Message"/>.</summary>
     internal SystemTextJsonSerializer<T> ForMessages() => form == JsonForm.Plain ? new(given, JsonForm.Message, plain: this) : this;
 
@@ -111,13 +146,13 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IMessageSerial
     private T Read(ReadOnlySpan<byte> json, ValueSource source) =>
         plain is null || IsMarked(json) ? JsonSerializer.Deserialize(json, GetContract(source))! : plain.Read(json, source);
 
-    private MessageNotes Write(T value, IBufferWriter<byte> writer)
+    private MessageNotes Write(T value, IBufferWriter<byte> writer, TableSink? tables = null)
     {
         MessageNotes notes;
         var outer = MessageNotes.Exchange(default);
         try
         {
-            WriteJson(value, writer);
+            WriteJson(value, writer, tables);
         }
         finally
         {
@@ -130,11 +165,12 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IMessageSerial
         return notes;
     }
 
-    private void WriteJson(T value, IBufferWriter<byte> writer)
+    private void WriteJson(T value, IBufferWriter<byte> writer, TableSink? tables)
     {
         // Not disposed: Dispose flushes even after an exception, which may have come from the destination.
         var json = new Utf8JsonWriter(writer, new() { MaxDepth = int.MaxValue });
         var isState = form == JsonForm.State;
+        var outer = tables is null ? default : TableSink.Exchange((json, tables));
         try
         {
             JsonSerializer.Serialize(json, value, GetContract(ValueSource.Storage));
@@ -147,6 +183,10 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>, IMessageSerial
         {
             var path = UnwritableParts.Locate(value, Options, failure.GetType(), "state");
             throw new SerializationLossException($"{path} cannot be written: {failure.Message}", failure);
+        }
+        finally
+        {
+            if (tables is not null) TableSink.Exchange(outer);
         }
 
         json.Flush();

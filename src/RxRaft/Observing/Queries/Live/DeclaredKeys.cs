@@ -5,25 +5,48 @@ using System.Text;
 namespace RxRaft;
 
 /// <summary>Finds the results of a query that its <c>ChangedBy</c> names, and reports those that it has missed. Not thread-safe.</summary>
-internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TState> services)
+/// <param name="tables">Supplies the keys of a query without <c>ChangedBy</c>.</param>
+internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TState> services, TableKeys? tables)
 {
     private const int MaxNamedCommands = 3, FewCommands = 16;
+
+    /// <summary>To find so many changed rows costs about as much as to run a query once.</summary>
+    private const int RowsPerResult = 4;
 
     private readonly ChangeRule.OfCommands[] commandRules = [.. query.Rules.OfType<ChangeRule.OfCommands>()];
     private readonly ChangeRule.OfStates[] stateRules = [.. query.Rules.OfType<ChangeRule.OfStates>()];
     private readonly Dictionary<ChangeKey, LinkedList<LiveResult>> index = [];
     private readonly ReportLimit reports = new(maxReportsPerPeriod: 3, TimeSpan.FromMinutes(1));
 
+    /// <returns>Null if any change of the state may change any result.</returns>
+    public static DeclaredKeys<TState>? Create(RaftQuery query, LiveQueryServices<TState> services)
+    {
+        if (query.Rules is not []) return new(query, services, tables: null);
+
+        return query.Function is { } function && TableTypes.MayContainTable(typeof(TState))
+            ? new(query, services, new(StateMembers.FindRead(function)))
+            : null;
+    }
+
     public void Add(LiveResult result) => result.IndexEntries = System.Array.ConvertAll(
         result.Keys, key => (index.GetValueOrDefault(key) ?? (index[key] = [])).AddLast(result));
 
     public void Remove(LiveResult result)
     {
-        foreach (var (key, entry) in Enumerable.Zip(result.Keys, result.IndexEntries))
-        {
-            if (entry.List!.Count == 1) index.Remove(key);
-            entry.List.Remove(entry);
-        }
+        tables?.Remove(result);
+        RemoveKeys(result);
+    }
+
+    /// <summary>Call it before the query runs, and <see cref="OnEvaluated"/> afterwards on the same thread, also if it throws.</summary>
+    public void OnEvaluating() => tables?.BeginReads();
+
+    public void OnEvaluated(LiveResult result)
+    {
+        if (tables?.EndReads(result) is not { } keys || keys.AsSpan().SequenceEqual(result.Keys)) return;
+
+        RemoveKeys(result);
+        result.Keys = keys;
+        Add(result);
     }
 
     /// <summary>Whether there are more commands than results. To run the query for all is then cheaper than to read each command.</summary>
@@ -32,10 +55,15 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
 
     /// <summary>Returns the results that may differ between two states of one epoch.</summary>
     /// <returns>Null if all may: the window no longer has the commands, or a declaration has thrown.</returns>
-    public IReadOnlySet<LiveResult>? FindChanged(AppliedState<TState> before, AppliedState<TState> after)
+    public IReadOnlySet<LiveResult>? FindChanged(AppliedState<TState> before, AppliedState<TState> after, int resultCount)
     {
         try
         {
+            if (tables is not null)
+                return tables.FindChanged(before.State, after.State, FewCommands + RowsPerResult * resultCount) is var (points, results)
+                    ? FindResults(points).Concat(results).ToHashSet()
+                    : null;
+
             var keys = new System.Collections.Generic.HashSet<ChangeKey>();
             using (InvariantScope.Enter()) keys.UnionWith(stateRules.SelectMany(rule => rule.GetKeys(before.State, after.State)));
             var isComplete = commandRules is [] || TryVisitCommands(before, after, (position, applied) =>
@@ -44,7 +72,7 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
                 using var culture = InvariantScope.Enter();
                 foreach (var rule in commandRules) keys.UnionWith(rule.GetKeys(command, applied.Result));
             });
-            return isComplete ? keys.SelectMany(key => index.GetValueOrDefault(key) ?? Enumerable.Empty<LiveResult>()).ToHashSet() : null;
+            return isComplete ? FindResults(keys).ToHashSet() : null;
         }
         catch (Exception failure)
         {
@@ -57,12 +85,26 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
     /// <summary>Reports a result that has changed between two states, although no declaration has named it.</summary>
     public void ReportMissed(LiveResult result, AppliedState<TState> before, AppliedState<TState> after) => Report(() =>
         $"has missed that {DescribeCommands(before, after)} changes {Describe(result)}. "
-        + "Declare that change with a key that equals that of the argument, and let the query read only the state and its argument");
+        + (tables is null
+            ? "Declare that change with a key that equals that of the argument, and let the query read only the state and its argument"
+            : "Let the query read only the state and its argument, and only on its own thread"));
 
     /// <summary>Reports a result that has changed at some earlier time.</summary>
     public void ReportStale(LiveResult result) => Report(() =>
         $"has missed a change of {Describe(result)}, so its observers got it late. "
         + "To find the command, run a simulation, or set CheckDeterminism");
+
+    private IEnumerable<LiveResult> FindResults(IEnumerable<ChangeKey> keys) =>
+        keys.Distinct().SelectMany(key => index.GetValueOrDefault(key) ?? Enumerable.Empty<LiveResult>());
+
+    private void RemoveKeys(LiveResult result)
+    {
+        foreach (var (key, entry) in Enumerable.Zip(result.Keys, result.IndexEntries))
+        {
+            if (entry.List!.Count == 1) index.Remove(key);
+            entry.List.Remove(entry);
+        }
+    }
 
     private string Describe(LiveResult result) =>
         result.Argument.Bytes is [] ? "the result"
@@ -74,8 +116,9 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
 
     private void Report(Func<string> describe, Exception? failure = null)
     {
+        var source = tables is null ? "ChangedBy" : "The record of the reads";
         if (reports.Count(services.Timers.Now) is not null)
-            services.ReportWrongKeys($"ChangedBy of the query '{query.Name}' {describe()}", failure);
+            services.ReportWrongKeys($"{source} of the query '{query.Name}' {describe()}", failure);
     }
 
     /// <remarks>On real threads, several commands may lie between the states. It names one of each type, undeclared types first.</remarks>

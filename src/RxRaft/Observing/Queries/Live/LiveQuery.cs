@@ -25,7 +25,7 @@ internal sealed class LiveQuery<TState> : ILiveQuery
     private readonly Action wake;
     private readonly Subject<AppliedState<TState>> states = new();
     private readonly Dictionary<Fingerprint, LiveResult> results = [];
-    private readonly DeclaredKeys<TState>? keys;     // null if the query declares none
+    private readonly DeclaredKeys<TState>? keys;     // null if the query has none
     private readonly Sweep sweep;
     private readonly ObserverScheduler scheduler;
     private AppliedState<TState> current;
@@ -42,7 +42,7 @@ internal sealed class LiveQuery<TState> : ILiveQuery
     public LiveQuery(RaftQuery query, LiveQueryServices<TState> services, QueryCounters counters, ViewRounds<TState> rounds, Action wake)
     {
         (this.query, this.services, this.counters, this.rounds, this.wake) = (query, services, counters, rounds, wake);
-        keys = query.Rules is [] ? null : new(query, services);
+        keys = DeclaredKeys<TState>.Create(query, services);
         sweep = new(results.Values, services.Timers, services.Now, wake);
         scheduler = services.CreateScheduler();
         states.DeliverLatestOn(scheduler).Subscribe(Update, End, () => End(reason: null));
@@ -141,7 +141,7 @@ internal sealed class LiveQuery<TState> : ILiveQuery
         changedAt = current.Version;
         if (keys is null
             || (!services.ChecksEachState && keys.HasTooManyCommands(before, current, results.Count))
-            || keys.FindChanged(before, current) is not { } named)
+            || keys.FindChanged(before, current, results.Count) is not { } named)
         {
             RefreshAll(repeatsValues: false);
             return;
@@ -178,12 +178,25 @@ internal sealed class LiveQuery<TState> : ILiveQuery
         result.EvaluatedAt = current.Version;
         try
         {
-            return result.Evaluate(current.Entry.Index, boxedState, needsValue);
+            return EvaluateWithKeys(result, needsValue);
         }
         catch (Exception failure)
         {
             Fail(result, failure);
             return null;
+        }
+    }
+
+    private QueryValue? EvaluateWithKeys(LiveResult result, bool needsValue)
+    {
+        keys?.OnEvaluating();
+        try
+        {
+            return result.Evaluate(current.Entry.Index, boxedState, needsValue);
+        }
+        finally
+        {
+            keys?.OnEvaluated(result);
         }
     }
 

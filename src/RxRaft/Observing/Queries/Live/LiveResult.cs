@@ -14,7 +14,11 @@ internal abstract class LiveResult
     /// <summary>Serialized, because <c>Equals</c> may ignore something on which the result depends.</summary>
     public required Fingerprint Argument { get; init; }
 
-    public ChangeKey[] Keys { get; init; } = [];
+    public ChangeKey[] Keys { get; set; } = [];
+
+    /// <summary>Whether its latest evaluation has read a table.</summary>
+    /// <remarks>The next one must then serialize the result, because a lazy one reads only then.</remarks>
+    public bool ReadsTables { get; set; }
 
     public LinkedListNode<LiveResult>[] IndexEntries { get; set; } = [];
 
@@ -53,7 +57,7 @@ internal sealed class LiveResult<TState, TArgument, TResult>(
     {
         using var culture = InvariantScope.Enter();
         var result = read((TState)state!, argument);
-        if (!needsValue && IsSameAsLatest(result)) return null;
+        if (!needsValue && !ReadsTables && IsSameAsLatest(result)) return null;
 
         var value = new QueryValue(this, index, state, Serialize(result));
         var hasChanged = value.Fingerprint != Fingerprint;

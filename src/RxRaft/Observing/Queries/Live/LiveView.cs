@@ -73,6 +73,9 @@ internal sealed class QuerySubscription(RaftQuery query, ReadOnlyMemory<byte> ar
 
     public int Position => position;
 
+    /// <summary>Whether a remote client wants only the changes of a result that is a table.</summary>
+    public bool TakesRows { get; init; }
+
     public LiveView View { get; set; } = null!;
 
     /// <summary>Where its results wait for the next round. Null if it is alone in its view, and needs no rounds.</summary>

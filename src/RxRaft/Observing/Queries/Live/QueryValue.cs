@@ -17,11 +17,18 @@ internal sealed class QueryValue
         Fingerprint = bytes.Length > MaxUnhashedBytes ? new(SHA256.HashData(bytes), IsHash: true) : new(bytes);
     }
 
+    /// <summary>Creates the value of a table. Only an observer that needs its bytes computes them.</summary>
+    public QueryValue(LiveResult source, LogIndex index, object? state, ITable rows, Fingerprint version) =>
+        (this.source, Index, State, Rows, Fingerprint, weakBytes) = (source, index, state, rows, version, new(null!));
+
     public LogIndex Index { get; }
+
+    /// <summary>The result if it is a table, in the format of the state machine.</summary>
+    public ITable? Rows { get; }
 
     public object? State { get; }
 
-    /// <summary>Equal for values with equal bytes.</summary>
+    /// <summary>Equal for values with equal bytes, or for the same version of a table.</summary>
     public Fingerprint Fingerprint { get; }
 
     /// <summary>The number of bytes that it keeps alive beyond its fingerprint.</summary>

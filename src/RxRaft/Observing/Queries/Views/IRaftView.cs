@@ -27,6 +27,9 @@ internal abstract class ViewItem
     public abstract QueryCall Serialize(QuerySerializers serializers);
 
     public abstract object? ReadResult(ReadOnlyMemory<byte> bytes, QuerySerializers serializers);
+
+    /// <summary>The type of the result if it is a table, which an observer gets without serializing it.</summary>
+    public virtual Type? TableType => null;
 }
 
 /// <summary>The view of one query.</summary>
@@ -34,6 +37,8 @@ internal sealed class QueryView<TState, TArgument, T>(RaftQuery<TState, TArgumen
     : ViewItem, IRaftView<TState, T>
 {
     public ImmutableArray<ViewItem> Items => [this];
+
+    public override Type? TableType => TableTypes.IsTable(typeof(T)) ? typeof(T) : null;
 
     public T Evaluate(TState state) => query.Evaluate(state, argument);
 

@@ -24,6 +24,19 @@ internal sealed class PreparedView<TState, T>
 
     public object? ReadResult(int position, ReadOnlyMemory<byte> bytes) => items[position].ReadResult(bytes, serializers);
 
+    /// <inheritdoc cref="ViewItem.TableType"/>
+    public Type? GetTableType(int position) => items[position].TableType;
+
+    /// <summary>Returns the table with the rows that a node has sent, or throws if one of them cannot be read.</summary>
+    /// <param name="checkedRows">These need no check. They are replaced by the new rows.</param>
+    public ITable CreateTable(int position, PageTree rows, ref PageTree checkedRows)
+    {
+        var table = TableTypes.CreateEmpty(GetTableType(position)!).WithRows(rows, serializers.StateOptions);
+        table.RequireReadable(checkedRows);
+        checkedRows = rows;
+        return table;
+    }
+
     /// <summary>Creates the value from the results, in the order of their positions.</summary>
     public T Build(ReadOnlySpan<object?> results) => view.Build(results);
 
