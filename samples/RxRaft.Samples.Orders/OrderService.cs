@@ -44,6 +44,8 @@ internal static class OrderService
         app.MapRazorComponents<App>().AddInteractiveServerRenderMode();
         app.MapGet("/", () => Results.Stream(typeof(Shop).Assembly.GetManifestResourceStream("Page.html")!, "text/html"));
         app.MapGet("/orders", async (IRaftClient<Book> shop) => (await shop.ReadStateAsync()).Orders.Values);
+        app.MapGet("/customers/{email}/orders", (IRaftClient<Book> shop, string email, string? after) =>
+            shop.ReadAsync(Shop.OrdersOf.For((email, after))));
         app.MapPut("/orders/{id}", PlaceAsync);
         app.MapPost("/orders/{id}/payment", PayAsync);
         return app;

@@ -8,14 +8,17 @@ namespace Orders;
 [JsonConverter(typeof(JsonStringEnumConverter<Status>))]
 internal enum Status { Unpaid, Paid, Expired }
 
-internal sealed record Order(Guid Id, string Item, Status Status, DateTimeOffset PayBy, DateTimeOffset ChangedAt, string Email);
+internal sealed record Order(Guid Id, string Item, Status Status, DateTimeOffset PayBy, DateTimeOffset ChangedAt, string Email)
+{
+    public static readonly TableIndex<Order, string> ByCustomer = new(order => order.Email);
+}
 
 internal sealed record Mail(string To, Guid OrderId, Status Status, string Text);
 
 /// <summary>The replicated state.</summary>
 /// <param name="Unpaid">The deadlines of the unpaid orders, earliest first.</param>
 internal sealed record Book(
-    ImmutableDictionary<Guid, Order> Orders, ImmutableSortedSet<(DateTimeOffset PayBy, Guid Id)> Unpaid, Outbox<Mail> Unsent)
+    Table<Guid, Order> Orders, ImmutableSortedSet<(DateTimeOffset PayBy, Guid Id)> Unpaid, Outbox<Mail> Unsent)
 {
     /// <summary>The order, its deadline and its mail change together, so no failure can separate them.</summary>
     public Book Store(Order order, ApplyContext context)
@@ -91,10 +94,13 @@ internal sealed class Shop : RaftStateMachine<Book>
     /// <summary>For <c>rxraft query order ID</c>. Null if there is no such order.</summary>
     public static readonly RaftQuery<Book, Guid, Order?> OrderById = new("order", (book, id) => book.Orders.GetValueOrDefault(id));
 
+    public static readonly RaftQuery<Book, (string Email, string? After), RowPage<Order>> OrdersOf =
+        new("orders-of", (book, page) => book.Orders.By(Order.ByCustomer, page.Email).GetPage(take: 50, page.After));
+
     /// <summary>For the Blazor page.</summary>
     public static readonly RaftQuery<Book, int> UnpaidCount = new("unpaid-count", book => book.Unpaid.Count);
 
-    public override Book InitialState => new(ImmutableDictionary<Guid, Order>.Empty, [], new("mail"));
+    public override Book InitialState => new([], [], new("mail"));
 
     /// <summary>Returns the order that a command has changed; null if it has changed none.</summary>
     public static Order? FindChanged(object? result) => result switch

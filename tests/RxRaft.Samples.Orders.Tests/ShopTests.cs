@@ -45,6 +45,18 @@ public sealed class ShopTests : IDisposable
     }
 
     [Fact]
+    public void Orders_of_a_customer_come_in_pages()
+    {
+        for (var i = 1; i <= 120; i++) Propose(new Place(new($"{i:D32}"), "tea", 100 * Second, $"{i % 2}@example.com"));
+
+        var first = cluster.Await(GetClient(Leader).ReadAsync(Shop.OrdersOf.For(("1@example.com", null))));
+        var second = cluster.Await(GetClient(Leader).ReadAsync(Shop.OrdersOf.For(("1@example.com", first.Next))));
+
+        Assert.Equal((50, null), (first.Rows.Length, second.Next));
+        Assert.Equal(Book.Orders.Values.Where(order => order.Email == "1@example.com"), [.. first.Rows, .. second.Rows]);
+    }
+
+    [Fact]
     public void Paid_order_does_not_expire()
     {
         Propose(new Place(Id, "tea", 10 * Second));
