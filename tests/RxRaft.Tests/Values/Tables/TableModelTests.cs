@@ -92,6 +92,16 @@ public sealed class TableModelTests
         Assert.InRange(((ITable)sparse).Bytes, 1, 2 * ((ITable)sparse.ToTable()).Bytes);
     }
 
+    [Fact]
+    public void Size_follows_rows_that_change_one_by_one()
+    {
+        var table = Enumerable.Range(0, 5_000).Select(key => new string('x', 150).At(key)).ToTable();
+
+        var changed = Enumerable.Range(0, 5_000).Aggregate(table, (rows, key) => rows.SetItem(key, new('x', 100)));
+
+        Assert.Equal(5_000 * 50, ((ITable)table).Bytes - ((ITable)changed).Bytes);
+    }
+
     private static void Run(int seed, Action<Random, Parcels, Model> check)
     {
         var (random, table, model) = (new Random(seed), Parcels.Empty, Model.Empty);

@@ -86,20 +86,33 @@ internal sealed class Branch : Page
         return low;
     }
 
+    /// <remarks>It reads the other children only to split or to join pages. In a large tree, each of them is a cache miss.</remarks>
     public override void Apply(ReadOnlySpan<PageChange> changes, List<Page> replacements)
     {
         var (children, copied) = (new List<Page>(Children.Length + 1), 0);
+        var (count, bytes, keepsShape) = (Count, Bytes, true);
         while (!changes.IsEmpty)
         {
             var position = FindChild(changes[0].Key);
-            var length = CountForChild(changes, position);
+            var (child, length) = (Children[position], CountForChild(changes, position));
             children.AddRange(Children.AsSpan(copied..position));
-            Children[position].Apply(changes[..length], children);
+            child.Apply(changes[..length], children);
             changes = changes[length..];
             copied = position + 1;
+            keepsShape = keepsShape && children.Count == copied && children[^1].Load >= MinLoad;
+            if (!keepsShape) continue;
+
+            count = checked(count - child.Count + children[^1].Count);
+            bytes += children[^1].Bytes - child.Bytes;
         }
 
         children.AddRange(Children.AsSpan(copied..));
+        if (keepsShape)
+        {
+            replacements.Add(new Branch([.. children], count, bytes));
+            return;
+        }
+
         JoinSparsePages(children);
         Pack(CollectionsMarshal.AsSpan(children), replacements);
     }
