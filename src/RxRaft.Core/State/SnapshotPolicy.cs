@@ -6,7 +6,8 @@ namespace RxRaft;
 /// <remarks>
 /// §5.1.2. A snapshot is taken when either <see cref="Entries"/> or <see cref="Bytes"/> is reached. The log is in memory, so 10 s after
 /// the last snapshot a tenth of either is enough, but not less than 5,000 entries or 4 MiB. After a snapshot of more than 1 MiB, the log
-/// must also have grown to between 0.75 and 3 times its size. So that the snapshots of members do not coincide, some
+/// must also have grown to between 0.75 and 3 times its size. Once one of the two limits is reached, less is enough if snapshots are
+/// quick: half as much if they then take a twentieth of the time, and so on. So that the snapshots of members do not coincide, some
 /// wait up to 17 s instead of 10, and take large snapshots from 60 % of these sizes. The restore of a snapshot counts like taking it.
 /// </remarks>
 public sealed record SnapshotPolicy

@@ -32,7 +32,8 @@ internal static class SnapshotSchedule
         var maxBytes = DueShareOfLimit * policy.LogLimit;
         var isEarly = multiple == 1 && IsDueEarly(state, entries, bytes);
         var dueBytes = Math.Max(policy.Bytes, Math.Min((double)multiple * policy.Bytes, MaxMultipliedBytes));
-        var progress = isEarly ? 1 : Math.Max((double)entries / policy.Entries / multiple, bytes / dueBytes);
+        var ofPolicy = Math.Max((double)entries / policy.Entries / multiple, bytes / dueBytes);
+        var progress = isEarly ? 1 : ofPolicy;
         if (state.Snapshot.Size <= LargeSnapshotBytes) return progress >= 1 || bytes >= maxBytes;
         if (progress < MinShare && bytes < MinShare * maxBytes) return false;
 
@@ -40,13 +41,25 @@ internal static class SnapshotSchedule
         var hasMinimum = progress >= share;
         var latest = share * policy.ExpansionFactor * state.Snapshot.Size * multiple;
         var hasPaused = state.Now >= state.Compaction.PauseEnd;
-        return bytes >= share * maxBytes || (hasMinimum && bytes >= (hasPaused ? latest / 4 : latest));
+        var pauses = ofPolicy >= share ? CountPauses(state) : 1;
+        return bytes >= share * maxBytes || (hasMinimum && bytes >= (hasPaused ? latest / 4 / pauses : latest));
     }
 
     /// <summary>Returns the <see cref="CompactionState.PauseEnd"/> after a snapshot that has just been taken or restored.</summary>
     public static MonotonicTime GetPauseEnd(NodeState state, Snapshot snapshot) => snapshot.Size <= LargeSnapshotBytes
         ? MonotonicTime.Zero
         : state.Now + (state.Now - state.Compaction.StartTime) * (PauseFactor / GetShare(state));
+
+    /// <summary>Returns how many times the last snapshot and its pause fit into the time since its start; at least 1.</summary>
+    /// <remarks>
+    /// The more they are, the cheaper another snapshot is, and a shorter log is enough for it. So a state that is large but quick to write,
+    /// such as a table, does not collect a log whose replay takes many times as long as its snapshot.
+    /// </remarks>
+    private static double CountPauses(NodeState state)
+    {
+        var (start, end) = (state.Compaction.StartTime, state.Compaction.PauseEnd);
+        return end > start ? Math.Max(1, (state.Now - start) / (end - start)) : 1;
+    }
 
     /// <summary>The policy's limits keep snapshots rare at high rates. At lower ones, a long log would only take memory.</summary>
     private static bool IsDueEarly(NodeState state, long entries, long bytes)

@@ -25,6 +25,19 @@ public class SnapshotScheduleTests
         Assert.Equal(75, FindDueSize(state with { Now = Time(11_000) }));
     }
 
+    [Theory]
+    [InlineData(50_000, 10, 300)]
+    [InlineData(50_000, 20, 150)]
+    [InlineData(50_000, 100, 30)]
+    [InlineData(5_000, 100, 64)]        // SnapshotPolicy.Bytes
+    public void Quick_snapshot_of_a_large_state_needs_a_shorter_log_the_older_it_is(ulong entries, int seconds, long logMiB)
+    {
+        var taken = WithSnapshot(400) with { LastApplied = new(entries), Now = Time(1_000) };
+        var state = taken with { Compaction = taken.Compaction with { PauseEnd = SnapshotSchedule.GetPauseEnd(taken, taken.Snapshot) } };
+
+        Assert.Equal(logMiB, FindDueSize(state with { Now = Time(1_000 * seconds) }));
+    }
+
     [Fact]
     public void Members_take_their_snapshots_at_different_sizes() =>
         Assert.Equal([225L, 195, 165], new[] { S1, S2, S3 }.Select(node => FindDueSize(WithSnapshot(300) with { Self = node })));
