@@ -60,9 +60,7 @@ internal sealed class DeclaredKeys<TState>(RaftQuery query, LiveQueryServices<TS
         try
         {
             if (tables is not null)
-                return tables.FindChanged(before.State, after.State, FewCommands + RowsPerResult * resultCount) is var (points, results)
-                    ? FindResults(points).Concat(results).ToHashSet()
-                    : null;
+                return tables.FindChanged(before.State, after.State, FewCommands + RowsPerResult * resultCount, FindResults)?.ToHashSet();
 
             var keys = new System.Collections.Generic.HashSet<ChangeKey>();
             using (InvariantScope.Enter()) keys.UnionWith(stateRules.SelectMany(rule => rule.GetKeys(before.State, after.State)));

@@ -22,7 +22,7 @@ internal sealed class TableKeys(FieldInfo[]? members)
     /// <summary>Begins to note the reads of this thread.</summary>
     public void BeginReads() => TableReads.Current = reads;
 
-    /// <summary>Returns the keys that were read since <see cref="BeginReads"/>, and keeps the intervals.</summary>
+    /// <summary>Returns the keys that were read since <see cref="BeginReads"/>. An interval is kept, and gives its prefix.</summary>
     public ChangeKey[] EndReads(LiveResult result)
     {
         TableReads.Current = null;
@@ -31,16 +31,18 @@ internal sealed class TableKeys(FieldInfo[]? members)
         else intervals[result] = [.. reads.Intervals];
 
         readIndexes.UnionWith(reads.Spaces);
-        ChangeKey[] keys = [.. ChangeKey.From(reads.Points)];
+        ChangeKey[] keys = [.. ChangeKey.From(reads.Points.Union(reads.Intervals.Select(interval => interval.GetPrefixHash())))];
         reads.Clear();
         return keys;
     }
 
     public void Remove(LiveResult result) => intervals.Remove(result);
 
-    /// <summary>Returns the keys that differ between two states, and the results that have read an interval with such a key.</summary>
+    /// <summary>Returns the results that have read a key that differs between two states, or an interval with such a key.</summary>
+    /// <param name="findResults">Returns the results for which <see cref="EndReads"/> has returned one of some keys.</param>
     /// <returns>Null if anything else differs that the query can read, or more rows than a limit.</returns>
-    public (IEnumerable<ChangeKey> Keys, IEnumerable<LiveResult> Results)? FindChanged(object? before, object? after, int maxRows)
+    public IEnumerable<LiveResult>? FindChanged(
+        object? before, object? after, int maxRows, Func<IEnumerable<ChangeKey>, IEnumerable<LiveResult>> findResults)
     {
         var changes = new Changes(readIndexes) { RemainingRows = maxRows };
         var isKnown = members is null || before is null || before is ITable || before.GetType() != after?.GetType()
@@ -48,9 +50,13 @@ internal sealed class TableKeys(FieldInfo[]? members)
             : members.All(member => changes.TryAdd(member.GetValue(before), member.GetValue(after), depth: 1));
         if (!isKnown) return null;
 
+        var ofPoints = findResults(ChangeKey.From(changes.Points));
+        if (intervals.Count == 0) return ofPoints;
+
         foreach (var keys in changes.KeysBySpace.Values) keys.Sort(ByteOrder.Instance);
-        var results = intervals.Where(result => System.Array.Exists(result.Value, changes.Overlap)).Select(result => result.Key);
-        return (ChangeKey.From(changes.Points), results);
+        var prefixes = changes.KeysBySpace.SelectMany(space => space.Value.SelectMany(key => KeyInterval.GetPrefixHashes(space.Key, key)));
+        var candidates = findResults(ChangeKey.From(prefixes));
+        return ofPoints.Concat(candidates.Where(result => intervals.GetValueOrDefault(result, []).Any(changes.Overlap)));
     }
 
     private sealed class Changes(IReadOnlySet<ulong> readIndexes)

@@ -84,23 +84,3 @@ internal sealed class TableReads
         return space;
     }
 }
-
-/// <summary>The keys from one to before another.</summary>
-/// <param name="space">See <see cref="TableReads.GetSpace"/>.</param>
-internal sealed class KeyInterval(ulong space)
-{
-    public ulong Space => space;
-
-    public required byte[] Start { get; set; }
-
-    /// <summary>Null if it has no end.</summary>
-    public required byte[]? End { get; set; }
-
-    /// <param name="keys">Sorted.</param>
-    public bool ContainsAny(List<byte[]> keys)
-    {
-        var found = keys.BinarySearch(Start, ByteOrder.Instance);
-        var first = found < 0 ? ~found : found;
-        return first < keys.Count && (End is null || ByteOrder.Instance.Compare(keys[first], End) < 0);
-    }
-}
