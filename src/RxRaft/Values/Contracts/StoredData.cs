@@ -100,11 +100,9 @@ internal sealed class StoredData : IBufferWriter<byte>
         data.scope = Open(map, isArray: isPair);
         if (!isPair)
         {
-            var nameLength = JsonEntries.GetNameLength(entry);
-            var name = new Utf8JsonReader(entry[..(nameLength - 1)]);
-            name.Read();
+            var name = JsonEntries.ReadName(entry);
             data.BeginMember(Unescape(ref name));
-            entry = entry[nameLength..];
+            entry = entry[((int)name.BytesConsumed + 1)..];
         }
 
         data.AddAll(entry);

@@ -124,6 +124,14 @@ internal static class JsonEntries
 {
     public static bool IsPair(ReadOnlySpan<byte> entry) => entry[0] == '{';
 
+    /// <summary>Returns a reader whose current token is the name, as a string.</summary>
+    public static Utf8JsonReader ReadName(ReadOnlySpan<byte> entry)
+    {
+        var name = new Utf8JsonReader(entry[..(GetNameLength(entry) - 1)]);
+        name.Read();
+        return name;
+    }
+
     /// <summary>Returns the length of the name, with its quotes and its colon.</summary>
     public static int GetNameLength(ReadOnlySpan<byte> entry)
     {

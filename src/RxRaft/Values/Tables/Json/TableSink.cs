@@ -62,11 +62,9 @@ internal class TableSink
     /// <returns>The number of bytes before the first value.</returns>
     private static int WriteFirstName(Utf8JsonWriter writer, ReadOnlySpan<byte> entries)
     {
-        var length = JsonEntries.GetNameLength(entries);
-        var name = new Utf8JsonReader(entries[..(length - 1)]);
-        name.Read();
+        var name = JsonEntries.ReadName(entries);
         if (name.ValueIsEscaped) writer.WritePropertyName(name.GetString()!);
         else writer.WritePropertyName(name.ValueSpan);
-        return length;
+        return (int)name.BytesConsumed + 1;
     }
 }
