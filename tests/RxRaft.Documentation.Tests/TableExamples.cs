@@ -46,6 +46,9 @@ public sealed class Theatre : RaftStateMachine<Hall>
 
     public static readonly RaftQuery<Hall, Table<string, Seat>> AllSeats = new("seats", hall => hall.Seats);
 
+    public static readonly FeedFilter<Hall, string> CommandsOf =
+        RowFilter.ByIndex("commands-of", (Hall hall) => hall.Seats, Seat.ByGuest, seats => new Hall(seats));
+
     public override Hall InitialState => new(Seats: []);
 
     public override RaftTimer<Hall>? GetNextTimer(Hall hall) =>
@@ -116,6 +119,18 @@ public sealed class TableExamples : IDisposable
             for (var i = 0; i < values.Length; i++) command.Parameters.AddWithValue($"${i + 1}", values[i]);
             return command.ExecuteScalar();
         }
+    }
+
+    [Fact]
+    public void Filter_includes_a_command_that_does_not_name_the_guest()
+    {
+        List<FeedItem<Hall>> items = [];
+        using var subscription = theatre.ObserveFeed(Theatre.CommandsOf.For("ada")).Subscribe(items.Add);
+
+        Propose(new Reserve("A2", "bob"));
+        cluster.RunFor(TimeSpan.FromMinutes(16));
+
+        Assert.Equal([new Release("A1")], items.OfType<FeedItem<Hall>.Applied>().Select(item => item.Command));
     }
 
     [Fact]

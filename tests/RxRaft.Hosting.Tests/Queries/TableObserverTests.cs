@@ -1,19 +1,13 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Linq;
-using Microsoft.Extensions.DependencyInjection;
 using RxRaft.Testing;
-using IDesk = RxRaft.IRaftClient<RxRaft.Hosting.Queries.Desk>;
 
 namespace RxRaft.Hosting.Queries;
 
 /// <summary>Live queries of tables, at hosted nodes and at a remote client, in virtual time.</summary>
-public sealed class TableObserverTests : VirtualCluster
+public sealed class TableObserverTests : HelpdeskCluster
 {
-    private SimulatedClient remote = null!;
-
-    private Desk State => Cluster[Leader].Machines.Get<Desk>().LatestState.State;
-
     /// <summary>A simulated node also runs each query whose keys have not changed, and fails if its result has.</summary>
     [Theory]
     [InlineData(1)]
@@ -143,32 +137,4 @@ public sealed class TableObserverTests : VirtualCluster
 
     private static string Describe(RowChanges<int, Ticket> changes) => (changes.IsReset ? "reset " : "")
         + $"+{string.Join(',', changes.Added.Keys)} ~{string.Join(',', changes.Updated.Keys)} -{string.Join(',', changes.Removed.Keys)}";
-
-    private void Start(bool checksKeys = true)
-    {
-        if (!checksKeys) ConfigureNode = node => node with { Simulation = node.Simulation with { ReportWrongKeys = null } };
-        Create(Defaults, (_, services) => services.AddRaft(_ => { }).AddStateMachine(new Helpdesk()).ServeClients()).Start();
-        remote = Cluster.AddClient("web", services => services.AddRaftClient(_ => { }).AddStateMachine(new Helpdesk()));
-        Advance(5);
-    }
-
-    private List<T> Collect<T>(bool isRemote, Func<IDesk, IObservable<T>> observe)
-    {
-        List<T> values = [];
-        Use(isRemote ? remote : Cluster.Nodes[0], (IDesk desk) => observe(desk).Subscribe(values.Add));
-        return values;
-    }
-
-    private void Store(params Ticket[] tickets) => Edit(new([.. tickets], []));
-
-    private void Edit(EditTickets command)
-    {
-        Call(remote, (IDesk desk) => desk.ProposeAsync(command));
-        Advance(0.5);
-    }
-
-    public override void Dispose()
-    {
-        if (Cluster is not null) base.Dispose();
-    }
 }

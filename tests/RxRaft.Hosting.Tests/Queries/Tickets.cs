@@ -54,5 +54,11 @@ internal sealed class Helpdesk() : RaftStateMachine<Desk>(commandTypes: [typeof(
 
     public static readonly RaftQuery<Desk, Table<int, Ticket>> All = new("all", desk => desk.Tickets);
 
+    public static readonly FeedFilter<Desk, int> EditsOfTicket =
+        RowFilter.ByKey("edits-of-ticket", (Desk desk) => desk.Tickets, tickets => new Desk(tickets, Edits: 0));
+
+    public static readonly FeedFilter<Desk, int> EditsOfOwner =
+        RowFilter.ByIndex("edits-of-owner", (Desk desk) => desk.Tickets, Ticket.ByOwner, tickets => new Desk(tickets, Edits: 0));
+
     public override Desk InitialState => new([], Edits: 0);
 }

@@ -6,7 +6,11 @@ namespace RxRaft;
 
 /// <summary>A command that the state machine has applied, with its result.</summary>
 /// <param name="UtcTicks">Its <see cref="ApplyContext.WallClock"/>.</param>
-internal readonly record struct AppliedCommand(LogIndex Index, ReadOnlyMemory<byte> Bytes, RaftResult Result, long UtcTicks = 0);
+internal readonly record struct AppliedCommand(LogIndex Index, ReadOnlyMemory<byte> Bytes, RaftResult Result, long UtcTicks = 0)
+{
+    /// <summary>See <see cref="RowKeys{TState}"/>.</summary>
+    public ulong[]? RowKeys { get; init; }
+}
 
 /// <summary>The latest applied commands, up to a number and a size. Not thread-safe.</summary>
 /// <remarks>It copies the bytes, so a command costs no allocation, and keeps no buffer of the log alive.</remarks>
@@ -30,7 +34,7 @@ internal sealed class CommandRing(int maxCommands, int maxBytes)
     public void Add(in AppliedCommand command, int resultSize)
     {
         var length = command.Bytes.Length;
-        var commandSize = (long)SlotBytes + length + resultSize;
+        var commandSize = (long)SlotBytes + length + resultSize + sizeof(ulong) * (command.RowKeys?.LongLength ?? 0);
         while (Count > 0 && (Count == maxCommands || size + commandSize > maxBytes)) RemoveFirst();
         if (commandSize > maxBytes)
         {
@@ -38,7 +42,7 @@ internal sealed class CommandRing(int maxCommands, int maxBytes)
             return;
         }
 
-        slots.Add(new Slot(command.Index, bytes.End, length, (int)commandSize, command.Result, command.UtcTicks));
+        slots.Add(new Slot(command.Index, bytes.End, length, (int)commandSize, command.Result, command.UtcTicks, command.RowKeys));
         bytes.Add(command.Bytes.Span);
         size += commandSize;
     }
@@ -124,7 +128,8 @@ internal sealed class CommandRing(int maxCommands, int maxBytes)
     }
 
     /// <param name="Size">What the command and its result count against the limit.</param>
-    internal readonly record struct Slot(LogIndex Index, long Offset, int Length, int Size, RaftResult Result, long UtcTicks);
+    internal readonly record struct Slot(
+        LogIndex Index, long Offset, int Length, int Size, RaftResult Result, long UtcTicks, ulong[]? RowKeys);
 
     /// <summary>Commands that are still within the ring. The default value is empty.</summary>
     internal readonly struct Range(List<ArraySegment<Slot>>? slots, List<ArraySegment<byte>> bytes)
@@ -146,7 +151,8 @@ internal sealed class CommandRing(int maxCommands, int maxBytes)
             get
             {
                 ref var slot = ref slots![number];
-                return new(slot.Index, bytes.AsMemory((int)(slot.Offset - slots[0].Offset), slot.Length), slot.Result, slot.UtcTicks);
+                var command = bytes.AsMemory((int)(slot.Offset - slots[0].Offset), slot.Length);
+                return new(slot.Index, command, slot.Result, slot.UtcTicks) { RowKeys = slot.RowKeys };
             }
         }
 

@@ -49,7 +49,7 @@ internal sealed class FeedReader<TState> : IDisposable
         var position = page.Position with { Index = command.Index };
         wasDecoded = filter is not null && !page.IsFiltered;
         if (wasDecoded) filtered = feed.Decode(position, command.Bytes);
-        if (wasDecoded && !filter!.Includes(filtered!, command.Result)) return null;
+        if (wasDecoded && !filter!.Includes(filtered!, command)) return null;
 
         check?.OnIncluded(command.Index);
         return (position, command);

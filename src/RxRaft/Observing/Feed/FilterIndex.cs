@@ -6,7 +6,7 @@ namespace RxRaft;
 
 /// <summary>Reads the window once for all subscribers of a filter, and notes where the commands of their keys are. Thread-safe.</summary>
 /// <remarks>A command wakes only the subscribers of its keys. A CaughtUp item, a reset and the end of the node wake them all.</remarks>
-internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICommand<TState>, RaftResult> getKeys)
+internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICommand<TState>, AppliedCommand> getKeys)
 {
     private readonly Lock gate = new();
     private readonly Dictionary<ChangeKey, (KeyRuns Runs, LinkedList<Subscriber> Subscribers)> keys = [];
@@ -91,11 +91,12 @@ internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICo
         {
             for (var i = 0; i < page.Commands.Count; i++)
             {
-                var (index, bytes, result, _) = page.Commands[i];
-                var command = feed.Decode(new(feed.History, page.Last.Term, index), bytes);
+                var applied = page.Commands[i];
+                var index = applied.Index;
+                var command = feed.Decode(new(feed.History, page.Last.Term, index), applied.Bytes);
                 var before = index.Previous == indexedUpTo.Index ? indexedUpTo : new(page.Last.Term, index.Previous);
                 using var culture = InvariantScope.Enter();
-                foreach (var key in getKeys(command, result).Distinct()) changes.Add((key, before));
+                foreach (var key in getKeys(command, applied).Distinct()) changes.Add((key, before));
             }
 
             return changes;

@@ -12,13 +12,15 @@ namespace RxRaft;
 /// Its functions run at a node, on a thread of RxRaft, and must not change their arguments.
 /// They delay the other subscriptions of the same client. If one throws, the subscription fails. The function <c>keys</c> runs for all
 /// subscribers of its filter together, so it delays or fails them all. The node also calls <c>selectState</c> from time to time, to find
-/// commands that the filter should have included: see <see cref="ResetCause.FilterMissed"/>.
+/// commands that the filter should have included: see <see cref="ResetCause.FilterMissed"/>. For a table, use <see cref="RowFilter"/>.
 /// </remarks>
 public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TState>
 {
     private readonly Func<TState, TArgument, TState> selectState;
-    private readonly Func<ICommand<TState>, object?, TArgument, bool> includes;
-    private readonly CommandKeys<ICommand<TState>, RaftResult>? getKeys;
+    private readonly Func<ICommand<TState>, AppliedCommand, TArgument, bool> includes;
+    private readonly CommandKeys<ICommand<TState>, AppliedCommand>? getKeys;
+    private readonly Func<TArgument, object?> getKey = argument => argument;
+    private readonly Func<TState, TState, IEnumerable<ulong>>? findRowKeys;
 
     /// <summary>Defines a filter whose predicate runs for each command and each subscriber.</summary>
     /// <param name="name">Not empty, and different from the names of all other filters and queries.</param>
@@ -35,7 +37,7 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
         ArgumentNullException.ThrowIfNull(selectState);
         ArgumentNullException.ThrowIfNull(includes);
         this.selectState = selectState;
-        this.includes = includes;
+        this.includes = (command, applied, argument) => includes(command, applied.Result.Value, argument);
     }
 
     /// <summary>Defines a filter with keys. A command then wakes only the subscribers that get it, however many others there are.</summary>
@@ -48,13 +50,30 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
         : this(name, selectState, (command, result, argument) => ChangeKey.From(keys(command, result)).Contains(new(argument)))
     {
         ArgumentNullException.ThrowIfNull(keys);
-        getKeys = (command, result) => ChangeKey.From(keys(command, result.Value));
+        getKeys = (command, applied) => ChangeKey.From(keys(command, applied.Result.Value));
+    }
+
+    /// <summary>Defines a <see cref="RowFilter"/>.</summary>
+    /// <param name="findChanged">Returns the encoded arguments whose rows differ between two states.</param>
+    internal FeedFilter(
+        string name, Func<TState, TArgument, TState> selectState, Func<TArgument, byte[]> encode,
+        Func<TState, TState, IEnumerable<byte[]>> findChanged) : base(name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var space = StableHash.Compute(name);
+        this.selectState = selectState;
+        includes = (_, applied, argument) => GetRowKeys(applied).Contains(TableReads.GetPoint(space, encode(argument)));
+        getKeys = (_, applied) => ChangeKey.From(GetRowKeys(applied));
+        getKey = argument => TableReads.GetPoint(space, encode(argument));
+        findRowKeys = (before, after) => findChanged(before, after).Select(key => TableReads.GetPoint(space, key));
     }
 
     /// <summary>Converts the argument. By default null: the state machine chooses, as for its own values.</summary>
     public ISerializer<TArgument>? ArgumentSerializer { get; init => field = value?.ForMessages(); }
 
     internal override Type StateType => typeof(TState);
+
+    Func<TState, TState, IEnumerable<ulong>>? IFeedFilter<TState>.FindRowKeys => findRowKeys;
 
     /// <summary>Returns this filter with one argument, for <c>ObserveFeed</c> or <c>ReadFeedAsync</c>.</summary>
     public FeedSelection<TState> For(TArgument argument) =>
@@ -67,10 +86,10 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
     {
         var serializer = serializers.ForArgument(this);
         var value = serializer.ReadRequest(argument);
-        return new(state => selectState(state, value), (command, result) => includes(command, result.Value, value))
+        return new(state => selectState(state, value), (command, applied) => includes(command, applied, value))
         {
             Name = Name,
-            Keyed = getKeys is null ? null : (ChangeKey.CreateChecked(value, serializer.Deserialize(argument)), getKeys),
+            Keyed = getKeys is null ? null : (ChangeKey.CreateChecked(getKey(value), getKey(serializer.Deserialize(argument))), getKeys),
         };
     }
 
@@ -78,6 +97,9 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
         throw RefuseAsQuery();
 
     internal override LiveResult BindResult(Fingerprint argument, QuerySerializers serializers) => throw RefuseAsQuery();
+
+    private static ulong[] GetRowKeys(AppliedCommand applied) => applied.RowKeys ?? throw new InvalidOperationException(
+        "The function 'table' of a RowFilter has thrown: let it only return a member of the state");
 
     private static InvalidOperationException RefuseAsQuery() => new("This is a change feed filter, which cannot be used as a query");
 }
@@ -98,6 +120,11 @@ internal interface IFeedFilter;
 /// <summary>A <see cref="FeedFilter{TState, TArgument}"/> with any type of argument.</summary>
 internal interface IFeedFilter<TState> : IFeedFilter
 {
+    string Name { get; }
+
+    /// <summary>Returns the keys whose rows differ between two states; null unless it is a <see cref="RowFilter"/>.</summary>
+    Func<TState, TState, IEnumerable<ulong>>? FindRowKeys { get; }
+
     /// <summary>Reads an argument.</summary>
     BoundFilter<TState> Bind(ReadOnlyMemory<byte> argument, QuerySerializers serializers);
 }

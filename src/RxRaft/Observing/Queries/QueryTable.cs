@@ -53,7 +53,7 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
     }
 
     public Either<Rejected, RaftQuery> Find(QueryCall call) =>
-        (offered is null ? call.Definition : offered.GetValueOrDefault(call.Name)) is { } query
+        (offered is null ? FindUnlisted(call.Definition) : offered.GetValueOrDefault(call.Name)) is { } query
             ? query
             : new Rejected(RejectionCause.InvalidRequest, $"{node} has no query '{Handshake.SanitizeForLog(call.Name)}': "
                 + "make it a public static member of the state machine, or add it to its Queries, and deploy that to every node first");
@@ -89,11 +89,11 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
     {
         var filter = query as IFeedFilter<TState> ?? throw new InvalidOperationException("It is not a filter");
         var bound = filter.Bind(argument, Serializers);
-        var includes = ((ICommand<TState> Command, RaftResult Result) applied) => bound.Includes(applied.Command, applied.Result);
+        var includes = ((ICommand<TState> Command, AppliedCommand Applied) given) => bound.Includes(given.Command, given.Applied);
         return bound with
         {
             SelectState = state => RunFilter(call.Name, bound.SelectState, state),
-            Includes = (command, result) => RunFilter(call.Name, includes, (command, result)),
+            Includes = (command, applied) => RunFilter(call.Name, includes, (command, applied)),
         };
     });
 
@@ -105,6 +105,11 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
         var cause = failure is InvalidCursorException ? RejectionCause.InvalidValue : RejectionCause.QueryFailed;
         return new(cause, $"{subject} has failed at {node}: {Handshake.SanitizeForLog(failure.Message)}");
     }
+
+    /// <summary>A node that serves no clients runs any definition, but it finds the keys only of the row filters that are listed.</summary>
+    private RaftQuery? FindUnlisted(RaftQuery? query) => query is IFeedFilter<TState> { FindRowKeys: not null }
+        ? (RaftQuery?)RowKeys<TState>.FindFilters(stateMachine).FirstOrDefault(listed => listed.Name == query.Name)
+        : query;
 
     private TOut RunFilter<TIn, TOut>(string name, Func<TIn, TOut> function, TIn input)
     {

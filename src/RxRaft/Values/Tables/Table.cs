@@ -99,13 +99,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, IEquata
 
     /// <summary>Returns the rows that are in an index, in its order.</summary>
     /// <exception cref="ArgumentException">The index is no static member of <typeparamref name="TRow"/>.</exception>
-    public RowRange<TValue, TKey, TRow> By<TValue>(TableIndex<TRow, TValue> index)
-    {
-        ArgumentNullException.ThrowIfNull(index);
-        var position = System.Array.FindIndex(TableFormat<TKey, TRow>.Indexes, declared => declared.Definition == index);
-        return position >= 0 ? new(this, position) : throw LoggableMessages.Mark(new ArgumentException(
-            $"The table does not have this index: declare it as a static readonly field of {typeof(TRow).GetPlainName()}", nameof(index)));
-    }
+    public RowRange<TValue, TKey, TRow> By<TValue>(TableIndex<TRow, TValue> index) => new(this, TableFormat<TKey, TRow>.FindIndex(index));
 
     /// <summary>Returns the rows that have one value in an index, in the order of their keys.</summary>
     /// <inheritdoc cref="By{TValue}(TableIndex{TRow, TValue})" path="/exception"/>
@@ -200,6 +194,13 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, IEquata
         return new(wanted, edit.Complete());
     }
 
+    /// <summary>Returns the entries that differ from those of another table. All have the format of this one.</summary>
+    internal IEnumerable<PageDifference> FindDifferences(Table<TKey, TRow> earlier)
+    {
+        earlier.ReadAll();
+        return PageDifference.FindAll(earlier.InFormat(Format).rows, ReadAll());
+    }
+
     private static void Set(TableEdit<TKey, TRow> edit, KeyValuePair<TKey, TRow> item) => edit.Set(item.Key, item.Value);
 
     private PageTree ReadAll()
@@ -213,12 +214,6 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, IEquata
         var encoded = TableFormat<TKey, TRow>.EncodeKey(key);
         TableReads.Current?.AddPoint(this, TableReads.NoIndex, encoded);
         return rows.Find(encoded);
-    }
-
-    private IEnumerable<PageDifference> FindDifferences(Table<TKey, TRow> earlier)
-    {
-        earlier.ReadAll();
-        return PageDifference.FindAll(earlier.InFormat(Format).rows, ReadAll());
     }
 
     private Table<TKey, TRow> Edit<T>(IEnumerable<T> items, EditKind kind, Action<TableEdit<TKey, TRow>, T> add)

@@ -60,6 +60,16 @@ internal sealed class TableFormat<TKey, TRow> where TKey : notnull
 
     public static byte[] EncodeKey(TKey key) => key is null ? throw new ArgumentNullException(nameof(key)) : Keys.Encode(key);
 
+    /// <summary>Returns the position of an index in <see cref="Indexes"/>.</summary>
+    /// <exception cref="ArgumentException">The index is no static member of <typeparamref name="TRow"/>.</exception>
+    public static int FindIndex(ITableIndex index)
+    {
+        ArgumentNullException.ThrowIfNull(index);
+        var position = System.Array.FindIndex(Indexes, declared => declared.Definition == index);
+        return position >= 0 ? position : throw LoggableMessages.Mark(new ArgumentException(
+            $"The table does not have this index: declare it as a static readonly field of {typeof(TRow).GetPlainName()}", nameof(index)));
+    }
+
     /// <summary>Returns the entry of a row.</summary>
     public byte[] Write(TKey key, TRow row)
     {
