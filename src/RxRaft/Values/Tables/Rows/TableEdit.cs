@@ -23,14 +23,14 @@ internal sealed class TableEdit<TKey, TRow>(TableFormat<TKey, TRow> format, Tabl
         row = ReorderedRows.Restore(row);
         var entry = format.Write(key, row);
         if (kind != EditKind.Load) format.RequireStorable(key, row, entry);
-        Add(new(new(encodedKey, entry), row));
+        Add(new(new(encodedKey, entry), GetValues(row)));
     }
 
     /// <summary>Adds an entry that this format has written.</summary>
     public void Set(PageEntry entry) =>
-        Add(new(new(entry.Key.ToArray(), entry.Value.ToArray()), Indexes is [] ? default : format.ReadRow(entry.Value.Span)));
+        Add(new(new(entry.Key.ToArray(), entry.Value.ToArray()), Indexes is [] ? [] : GetValues(format.ReadRow(entry.Value.Span))));
 
-    public void Remove(TKey key) => Add(new(new(TableFormat<TKey, TRow>.EncodeKey(key), Value: null), Row: default));
+    public void Remove(TKey key) => Add(new(new(TableFormat<TKey, TRow>.EncodeKey(key), Value: null), Values: []));
 
     /// <returns>The same content if nothing has changed.</returns>
     /// <exception cref="ArgumentException">A unique index would have a value twice.</exception>
@@ -48,6 +48,15 @@ internal sealed class TableEdit<TKey, TRow>(TableFormat<TKey, TRow> format, Tabl
         return current;
     }
 
+    /// <remarks>It runs when the row is written, because the source of the rows may change that object afterwards.</remarks>
+    private List<byte[]>[] GetValues(TRow row)
+    {
+        var values = Indexes is [] ? [] : new List<byte[]>[Indexes.Length];
+        for (var index = 0; index < values.Length; index++)
+            values[index] = IsRule(Indexes[index]) ? Indexes[index].GetValues(row) : Indexes[index].GetValuesIfAny(row);
+        return values;
+    }
+
     private void Add(RowChange change)
     {
         batch.Add(change with { Position = batch.Count });
@@ -62,7 +71,7 @@ internal sealed class TableEdit<TKey, TRow>(TableFormat<TKey, TRow> format, Tabl
         ulong[] sums = [.. current.Sums];
         for (var i = 0; i < batch.Count; i++)
         {
-            var (change, row) = batch[i];
+            var (change, values) = batch[i];
             if (i + 1 < batch.Count && change.CompareTo(batch[i + 1].Change) == 0)
             {
                 RequireNoConflict(change.Value, batch[i + 1].Change.Value);
@@ -76,7 +85,7 @@ internal sealed class TableEdit<TKey, TRow>(TableFormat<TKey, TRow> format, Tabl
             rows.Add(change);
             if (!old.IsEmpty) format.Digests.Add(sums, old, factor: -1);
             if (change.Value is not null) format.Digests.Add(sums, change.Value, factor: 1);
-            if (indexes is not []) AddIndexChanges(indexes, change, old, row);
+            if (indexes is not []) AddIndexChanges(indexes, change, old, values);
         }
 
         batch.Clear();
@@ -89,14 +98,14 @@ internal sealed class TableEdit<TKey, TRow>(TableFormat<TKey, TRow> format, Tabl
             throw LoggableMessages.Mark(new ArgumentException("The table has another row with the same key: to replace it, use SetItem"));
     }
 
-    private void AddIndexChanges(List<PageChange>[] indexes, PageChange change, ReadOnlySpan<byte> oldEntry, TRow? row)
+    private void AddIndexChanges(List<PageChange>[] indexes, PageChange change, ReadOnlySpan<byte> oldEntry, List<byte[]>[] values)
     {
         var oldRow = oldEntry.IsEmpty ? default : format.ReadRow(oldEntry);
         for (var index = 0; index < Indexes.Length; index++)
         {
             var declared = Indexes[index];
             var before = oldEntry.IsEmpty ? [] : declared.GetValuesIfAny(oldRow);
-            var after = change.Value is null ? [] : IsRule(declared) ? declared.GetValues(row) : declared.GetValuesIfAny(row);
+            var after = change.Value is null ? [] : values[index];
             foreach (var value in before)
             {
                 if (after.BinarySearch(value, ByteOrder.Instance) < 0) indexes[index].Add(CreateRemoval(index, value, change.Key));
@@ -130,7 +139,8 @@ internal sealed class TableEdit<TKey, TRow>(TableFormat<TKey, TRow> format, Tabl
         return current.Indexes[index].Apply(CollectionsMarshal.AsSpan(changes));
     }
 
-    private readonly record struct RowChange(PageChange Change, TRow? Row) : IComparable<RowChange>
+    /// <param name="Values">Those of the row in each index; empty if the row is removed.</param>
+    private readonly record struct RowChange(PageChange Change, List<byte[]>[] Values) : IComparable<RowChange>
     {
         /// <summary>Keeps the changes of one key in their order.</summary>
         public int Position { get; init; }
