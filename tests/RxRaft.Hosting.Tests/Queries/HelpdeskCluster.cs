@@ -38,5 +38,6 @@ public abstract class HelpdeskCluster : VirtualCluster
     public override void Dispose()
     {
         if (Cluster is not null) base.Dispose();
+        GC.SuppressFinalize(this);
     }
 }

@@ -65,30 +65,52 @@ public sealed class RowFilterTests : HelpdeskCluster
         Assert.Equal(["+1 -", "+ -1"], DescribeCommands(items));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Command_that_changes_too_many_rows_resets_only_the_subscribers_of_row_filters(bool isRemote)
+    {
+        Start();
+        var all = Collect(isRemote, desk => desk.ObserveFeed(allowReset: false));
+        var ofOwner = Collect(isRemote, desk => desk.ObserveFeed(Helpdesk.EditsOfOwner.For(7)));
+        Advance(1);
+
+        Store([.. Enumerable.Range(0, 10_001).Select(id => new Ticket(id, Owner: id))]);
+        Advance(5);
+        Edit(new([], Removed: [7]));
+
+        Assert.Equal(2, DescribeCommands(all).Count());
+        Assert.Equal(["+ -7"], DescribeCommands(ofOwner));
+        Assert.Equal([0, 1], ofOwner.OfType<FeedItem<Desk>.Reset>().Select(reset => reset.State.Tickets.Count));
+    }
+
     [Fact]
     public void Filter_that_the_state_machine_does_not_list_is_refused()
     {
         var unlisted = RowFilter.ByKey("unlisted", (Desk desk) => desk.Tickets, tickets => new Desk(tickets, Edits: 0));
 
-        Assert.Contains("make it a public static member", Fail(new Helpdesk(), unlisted).Message, StringComparison.Ordinal);
+        Assert.Contains("make it a public static member", Assert.Single(FindFailures(unlisted)), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Function_that_throws_fails_the_subscriber_and_not_the_node() =>
-        Assert.Contains("of a RowFilter has thrown", Fail(new FaultyHelpdesk(), FaultyHelpdesk.Edits).Message, StringComparison.Ordinal);
-
-    private static Exception Fail(RaftStateMachine<Desk> machine, FeedFilter<Desk, int> filter)
+    public void Function_that_throws_fails_only_the_subscribers_of_its_filter()
     {
-        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithStateMachine(machine);
+        Assert.EndsWith("no desk", Assert.Single(FindFailures(FaultyHelpdesk.Faulty)), StringComparison.Ordinal);
+        Assert.Empty(FindFailures(FaultyHelpdesk.Sound));
+    }
+
+    private static List<string> FindFailures(FeedFilter<Desk, int> filter)
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithStateMachine(new FaultyHelpdesk());
         using var cluster = new SimulatedCluster(options, new TestScheduler());
         var desk = cluster.Start().GetClient<Desk>(cluster.Nodes[0]);
-        List<Exception> failures = [];
-        using var subscription = desk.ObserveFeed(filter.For(1)).Subscribe(_ => { }, failures.Add);
+        List<string> failures = [];
+        using var subscription = desk.ObserveFeed(filter.For(1)).Subscribe(_ => { }, failure => failures.Add(failure.Message));
         cluster.RunFor(TimeSpan.FromSeconds(5));
 
         Assert.True(cluster.Await(desk.ProposeAsync(new EditTickets([new(1, Owner: 1)], []))));
         cluster.RunFor(TimeSpan.FromSeconds(1));
-        return Assert.Single(failures);
+        return failures;
     }
 
     private static IEnumerable<string> DescribeCommands(List<FeedItem<Desk>> items) =>
@@ -99,8 +121,10 @@ public sealed class RowFilterTests : HelpdeskCluster
 
     private sealed class FaultyHelpdesk() : RaftStateMachine<Desk>(commandTypes: [typeof(EditTickets)])
     {
-        public static readonly FeedFilter<Desk, int> Edits = RowFilter.ByKey(
-            "edits", (Desk desk) => desk.Edits == 0 ? desk.Tickets : throw new InvalidOperationException(), tickets => new(tickets, 0));
+        public static readonly FeedFilter<Desk, int> Sound = RowFilter.ByKey("sound", (Desk desk) => desk.Tickets, rows => new(rows, 0));
+
+        public static readonly FeedFilter<Desk, int> Faulty = RowFilter.ByKey(
+            "faulty", (Desk desk) => desk.Edits == 0 ? desk.Tickets : throw new InvalidOperationException("no desk"), rows => new(rows, 0));
 
         public override Desk InitialState => new([], Edits: 0);
     }

@@ -8,8 +8,11 @@ internal sealed record BoundFilter<TState>(Func<TState, TState> SelectState, Fun
     public required string Name { get; init; }
 
     /// <summary>Not null if the filter includes exactly the commands that have this key.</summary>
-    public (ChangeKey Key, CommandKeys<ICommand<TState>, AppliedCommand> GetKeys)? Keyed { get; init; }
+    public (ChangeKey Key, FilterKeys<TState> GetKeys)? Keyed { get; init; }
+
+    /// <inheritdoc cref="IFeedFilter{TState}.RowKeys"/>
+    public RowKeys<TState>? RowKeys { get; init; }
 }
 
-/// <summary>Returns the keys that a command has changed.</summary>
-internal delegate IEnumerable<ChangeKey> CommandKeys<in TCommand, in TResult>(TCommand command, TResult result);
+/// <summary>Returns the keys that a command has changed; null if they are unknown.</summary>
+internal delegate IEnumerable<ChangeKey>? FilterKeys<TState>(ICommand<TState> command, AppliedCommand applied);

@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <param name="UtcTicks">Its <see cref="ApplyContext.WallClock"/>.</param>
 internal readonly record struct AppliedCommand(LogIndex Index, ReadOnlyMemory<byte> Bytes, RaftResult Result, long UtcTicks = 0)
 {
-    /// <summary>See <see cref="RowKeys{TState}"/>.</summary>
+    /// <summary>See <see cref="RowKeys{TState}"/>. Null if the state machine has no such filter.</summary>
     public ulong[]? RowKeys { get; init; }
 }
 

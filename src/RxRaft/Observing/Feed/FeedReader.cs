@@ -38,6 +38,7 @@ internal sealed class FeedReader<TState> : IDisposable
         if (page is not null) return page;
 
         var next = Cursor.Read() ?? RepairFilter();
+        if (next is not null && LacksRowKeys(next.Commands)) next = Cursor.Reset(ResetCause.TooOld);
         (page, nextCommand) = (next is { Commands.Count: > 0 } ? next : null, 0);
         return next;
     }
@@ -73,6 +74,15 @@ internal sealed class FeedReader<TState> : IDisposable
     {
         Cursor.Dispose();
         check?.Dispose();
+    }
+
+    private bool LacksRowKeys(CommandRing.Copy commands)
+    {
+        if (filter?.RowKeys is not { } keys) return false;
+
+        for (var i = 0; i < commands.Count; i++)
+            if (keys.AreUnknown(commands[i])) return true;
+        return false;
     }
 
     /// <summary>Returns a reset if the filter has missed a change. It runs only when there is nothing to deliver.</summary>

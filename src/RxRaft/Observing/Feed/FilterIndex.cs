@@ -6,7 +6,7 @@ namespace RxRaft;
 
 /// <summary>Reads the window once for all subscribers of a filter, and notes where the commands of their keys are. Thread-safe.</summary>
 /// <remarks>A command wakes only the subscribers of its keys. A CaughtUp item, a reset and the end of the node wake them all.</remarks>
-internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICommand<TState>, AppliedCommand> getKeys)
+internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, FilterKeys<TState> getKeys)
 {
     private readonly Lock gate = new();
     private readonly Dictionary<ChangeKey, (KeyRuns Runs, LinkedList<Subscriber> Subscribers)> keys = [];
@@ -83,7 +83,7 @@ internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICo
     }
 
     /// <summary>Returns each key of each command, with the entry before that command.</summary>
-    /// <returns>Null if code of the application has thrown. Each subscriber then reads the page, and meets the exception itself.</returns>
+    /// <returns>Null if they are unknown, or the application has thrown. Each subscriber then reads the page itself.</returns>
     private List<(ChangeKey Key, LogPosition Before)>? TryFindChanges(WindowPage<TState> page)
     {
         var changes = new List<(ChangeKey, LogPosition)>();
@@ -96,7 +96,9 @@ internal sealed class FilterIndex<TState>(NodeFeed<TState> feed, CommandKeys<ICo
                 var command = feed.Decode(new(feed.History, page.Last.Term, index), applied.Bytes);
                 var before = index.Previous == indexedUpTo.Index ? indexedUpTo : new(page.Last.Term, index.Previous);
                 using var culture = InvariantScope.Enter();
-                foreach (var key in getKeys(command, applied).Distinct()) changes.Add((key, before));
+                if (getKeys(command, applied) is not { } changed) return null;
+
+                foreach (var key in changed.Distinct()) changes.Add((key, before));
             }
 
             return changes;

@@ -11,10 +11,10 @@ internal sealed class NodeFeed<TState>
     private readonly LocalNodeView node;
     private readonly Func<bool> isUntrusted;
     private readonly ResultSizes resultSizes;
-    private readonly RowKeys<TState>? rowKeys;
+    private readonly RowKeys<TState>[] rowFilters;
     private readonly ISerializer<ICommand<TState>> serializer;
     private readonly RecentValues<ICommand<TState>> decoded;
-    private readonly ConcurrentDictionary<CommandKeys<ICommand<TState>, AppliedCommand>, FilterIndex<TState>> filterIndexes = [];
+    private readonly ConcurrentDictionary<FilterKeys<TState>, FilterIndex<TState>> filterIndexes = [];
     private volatile StrongBox<Exception?>? end;
 
     public NodeFeed(
@@ -23,7 +23,7 @@ internal sealed class NodeFeed<TState>
     {
         (this.node, this.isUntrusted, FilterChecks) = (node, isUntrusted, filterChecks);
         resultSizes = new(node.State.Options.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
-        rowKeys = RowKeys<TState>.Create(stateMachine);
+        rowFilters = RowKeys<TState>.FindAll(stateMachine);
         serializer = stateMachine.CommandSerializer;
         decoded = new(node.State.Options.Limits.FeedLimit);
         Observers = observers;
@@ -64,12 +64,12 @@ internal sealed class NodeFeed<TState>
     public StrongBox<Exception?>? End => end;
 
     /// <summary>Returns the index that all subscribers of a filter with keys share. Thread-safe.</summary>
-    public FilterIndex<TState> GetIndex(CommandKeys<ICommand<TState>, AppliedCommand> getKeys) =>
+    public FilterIndex<TState> GetIndex(FilterKeys<TState> getKeys) =>
         filterIndexes.GetOrAdd(getKeys, _ => new(this, getKeys));
 
     /// <summary>Forgets an index that has no subscribers. A subscriber that got it just before can still use it. Thread-safe.</summary>
     /// <remarks>The indexes are not in a weak table: they refer to the node, so a static filter would keep it in memory.</remarks>
-    public void RemoveIndex(CommandKeys<ICommand<TState>, AppliedCommand> getKeys, FilterIndex<TState> index) =>
+    public void RemoveIndex(FilterKeys<TState> getKeys, FilterIndex<TState> index) =>
         filterIndexes.TryRemove(new(getKeys, index));
 
     /// <summary>Reads a command of the window. All subscribers that keep up get the same object. Thread-safe.</summary>
@@ -93,7 +93,8 @@ internal sealed class NodeFeed<TState>
     {
         var resultSize = command is { } applied ? resultSizes.Measure(applied.Result, applied.Bytes.Length, state) : 0;
         var kept = command;
-        if (rowKeys is not null && command is { } plain) kept = plain with { RowKeys = rowKeys.Find(Window.Latest.State, state) };
+        if (rowFilters is not [] && command is { } plain)
+            kept = plain with { RowKeys = RowKeys<TState>.FindChanged(rowFilters, Window.Latest.State, state) };
         Window.Append(kept, resultSize, entry, state, isConfiguration);
         if (command is { } last) FilterChecks.Checkpoints.Add(entry.Index, state, last.Bytes);
         Signal.Raise();

@@ -3,34 +3,40 @@ using System.Linq;
 
 namespace RxRaft;
 
-/// <summary>Finds the keys that a command has changed for each <see cref="RowFilter"/> of a state machine. Thread-safe.</summary>
-/// <remarks>The window keeps them with the command, because it has no old states, and a subscriber may continue at any position.</remarks>
-internal sealed class RowKeys<TState>
+/// <summary>Finds the keys that a command has changed for one <see cref="RowFilter"/>. They are hashes. Thread-safe.</summary>
+/// <param name="findChanged">Returns the encoded arguments whose rows differ between two states; null if they are too many.</param>
+/// <remarks>
+/// The window keeps the keys of all such filters with the command, because it has no old states, and a subscriber may continue at any
+/// position.
+/// </remarks>
+internal sealed class RowKeys<TState>(string filterName, Func<TState, TState, IEnumerable<byte[]>?> findChanged)
 {
-    private readonly IFeedFilter<TState>[] filters;
+    /// <summary>It tells the keys of the filters apart. As a key, it means that those of this filter are unknown.</summary>
+    private readonly ulong space = StableHash.Compute(filterName);
 
-    private RowKeys(IFeedFilter<TState>[] filters) => this.filters = filters;
+    /// <summary>Returns those of the filters that a state machine lists.</summary>
+    public static RowKeys<TState>[] FindAll(IStateMachine<TState> stateMachine) => TableTypes.MayContainTable(typeof(TState))
+        ? [.. stateMachine.Queries.OfType<IFeedFilter<TState>>().Select(filter => filter.RowKeys).OfType<RowKeys<TState>>()]
+        : [];
 
-    /// <returns>Null if the state machine has no such filter.</returns>
-    public static RowKeys<TState>? Create(IStateMachine<TState> stateMachine) =>
-        TableTypes.MayContainTable(typeof(TState)) && FindFilters(stateMachine).ToArray() is [_, ..] filters ? new(filters) : null;
+    public static ulong[] FindChanged(RowKeys<TState>[] filters, TState before, TState after) =>
+        SameValue.IsSameState(before, after) ? [] : [.. filters.SelectMany(filter => filter.FindChanged(before, after))];
 
-    public static IEnumerable<IFeedFilter<TState>> FindFilters(IStateMachine<TState> stateMachine) =>
-        stateMachine.Queries.OfType<IFeedFilter<TState>>().Where(filter => filter.FindRowKeys is not null);
+    public ulong GetKey(byte[] argument) => TableReads.GetPoint(space, argument);
 
-    /// <returns>Null if a function of the application has thrown. That fails the subscribers of these filters, and not the node.</returns>
-    public ulong[]? Find(TState before, TState after)
+    /// <summary>Returns whether the subscribers of the filter need a reset in place of a command.</summary>
+    public bool AreUnknown(AppliedCommand command) => command.RowKeys!.Contains(space);
+
+    private ulong[] FindChanged(TState before, TState after)
     {
-        if (SameValue.IsSameState(before, after)) return [];
-
         using var culture = InvariantScope.Enter();
         try
         {
-            return [.. filters.SelectMany(filter => filter.FindRowKeys!(before, after)).Distinct()];
+            return findChanged(before, after) is { } arguments ? [.. arguments.Select(GetKey).Distinct()] : [space];
         }
         catch (Exception failure) when (!LocalFailures.IsLocal(failure))
         {
-            return null;
+            return [space];     // the reset calls the same function of the application, and fails only its subscriber
         }
     }
 }

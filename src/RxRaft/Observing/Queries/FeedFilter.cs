@@ -18,9 +18,9 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
 {
     private readonly Func<TState, TArgument, TState> selectState;
     private readonly Func<ICommand<TState>, AppliedCommand, TArgument, bool> includes;
-    private readonly CommandKeys<ICommand<TState>, AppliedCommand>? getKeys;
+    private readonly FilterKeys<TState>? getKeys;
     private readonly Func<TArgument, object?> getKey = argument => argument;
-    private readonly Func<TState, TState, IEnumerable<ulong>>? findRowKeys;
+    private readonly RowKeys<TState>? rowKeys;
 
     /// <summary>Defines a filter whose predicate runs for each command and each subscriber.</summary>
     /// <param name="name">Not empty, and different from the names of all other filters and queries.</param>
@@ -54,18 +54,17 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
     }
 
     /// <summary>Defines a <see cref="RowFilter"/>.</summary>
-    /// <param name="findChanged">Returns the encoded arguments whose rows differ between two states.</param>
+    /// <inheritdoc cref="RowKeys{TState}" path="/param"/>
     internal FeedFilter(
         string name, Func<TState, TArgument, TState> selectState, Func<TArgument, byte[]> encode,
-        Func<TState, TState, IEnumerable<byte[]>> findChanged) : base(name)
+        Func<TState, TState, IEnumerable<byte[]>?> findChanged) : base(name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        var space = StableHash.Compute(name);
         this.selectState = selectState;
-        includes = (_, applied, argument) => GetRowKeys(applied).Contains(TableReads.GetPoint(space, encode(argument)));
-        getKeys = (_, applied) => ChangeKey.From(GetRowKeys(applied));
-        getKey = argument => TableReads.GetPoint(space, encode(argument));
-        findRowKeys = (before, after) => findChanged(before, after).Select(key => TableReads.GetPoint(space, key));
+        rowKeys = new(name, findChanged);
+        includes = (_, applied, argument) => applied.RowKeys!.Contains(rowKeys.GetKey(encode(argument)));
+        getKeys = (_, applied) => rowKeys.AreUnknown(applied) ? null : ChangeKey.From(applied.RowKeys!);
+        getKey = argument => rowKeys.GetKey(encode(argument));
     }
 
     /// <summary>Converts the argument. By default null: the state machine chooses, as for its own values.</summary>
@@ -73,7 +72,7 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
 
     internal override Type StateType => typeof(TState);
 
-    Func<TState, TState, IEnumerable<ulong>>? IFeedFilter<TState>.FindRowKeys => findRowKeys;
+    RowKeys<TState>? IFeedFilter<TState>.RowKeys => rowKeys;
 
     /// <summary>Returns this filter with one argument, for <c>ObserveFeed</c> or <c>ReadFeedAsync</c>.</summary>
     public FeedSelection<TState> For(TArgument argument) =>
@@ -89,6 +88,7 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
         return new(state => selectState(state, value), (command, applied) => includes(command, applied, value))
         {
             Name = Name,
+            RowKeys = rowKeys,
             Keyed = getKeys is null ? null : (ChangeKey.CreateChecked(getKey(value), getKey(serializer.Deserialize(argument))), getKeys),
         };
     }
@@ -97,9 +97,6 @@ public sealed class FeedFilter<TState, TArgument> : RaftQuery, IFeedFilter<TStat
         throw RefuseAsQuery();
 
     internal override LiveResult BindResult(Fingerprint argument, QuerySerializers serializers) => throw RefuseAsQuery();
-
-    private static ulong[] GetRowKeys(AppliedCommand applied) => applied.RowKeys ?? throw new InvalidOperationException(
-        "The function 'table' of a RowFilter has thrown: let it only return a member of the state");
 
     private static InvalidOperationException RefuseAsQuery() => new("This is a change feed filter, which cannot be used as a query");
 }
@@ -120,10 +117,8 @@ internal interface IFeedFilter;
 /// <summary>A <see cref="FeedFilter{TState, TArgument}"/> with any type of argument.</summary>
 internal interface IFeedFilter<TState> : IFeedFilter
 {
-    string Name { get; }
-
-    /// <summary>Returns the keys whose rows differ between two states; null unless it is a <see cref="RowFilter"/>.</summary>
-    Func<TState, TState, IEnumerable<ulong>>? FindRowKeys { get; }
+    /// <summary>Null unless it is a <see cref="RowFilter"/>.</summary>
+    RowKeys<TState>? RowKeys { get; }
 
     /// <summary>Reads an argument.</summary>
     BoundFilter<TState> Bind(ReadOnlyMemory<byte> argument, QuerySerializers serializers);

@@ -107,8 +107,8 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
     }
 
     /// <summary>A node that serves no clients runs any definition, but it finds the keys only of the row filters that are listed.</summary>
-    private RaftQuery? FindUnlisted(RaftQuery? query) => query is IFeedFilter<TState> { FindRowKeys: not null }
-        ? (RaftQuery?)RowKeys<TState>.FindFilters(stateMachine).FirstOrDefault(listed => listed.Name == query.Name)
+    private RaftQuery? FindUnlisted(RaftQuery? query) => query is IFeedFilter<TState> { RowKeys: not null }
+        ? stateMachine.Queries.FirstOrDefault(listed => listed.Name == query.Name)
         : query;
 
     private TOut RunFilter<TIn, TOut>(string name, Func<TIn, TOut> function, TIn input)

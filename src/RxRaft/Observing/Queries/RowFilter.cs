@@ -6,10 +6,14 @@ namespace RxRaft;
 /// <summary>Creates filters of the change feed that get their keys from a table, so that no command can be missed.</summary>
 /// <remarks>
 /// Such a filter must be in <see cref="RaftStateMachine.Queries"/>, as a static field of the state machine is. Every node compares the
-/// table before and after each command, which costs what the command has changed.
+/// table before and after each command, which costs what the command has changed. Instead of a command that changes more than 10,000 rows,
+/// the subscribers of the filter get a reset.
 /// </remarks>
 public static class RowFilter
 {
+    /// <summary>The keys of more rows would delay the next command, and take the room of other commands in the window.</summary>
+    private const int MaxChangedRows = 10_000;
+
     /// <summary>Creates a filter whose argument is a key. It includes the commands that add, change or remove its row.</summary>
     /// <param name="name">Not empty, and different from the names of all other filters and queries.</param>
     /// <param name="table">Returns a member of the state, as in <c>(Hall hall) => hall.Seats</c>. Null counts as an empty table.</param>
@@ -24,8 +28,8 @@ public static class RowFilter
 
         TState SelectState(TState state, TKey key) => createState(getTable(state).Values.From(key).To(key).ToTable());
 
-        IEnumerable<byte[]> FindChanged(TState before, TState after) =>
-            getTable(after).FindDifferences(getTable(before)).Select(difference => difference.Key.ToArray());
+        IEnumerable<byte[]>? FindChanged(TState before, TState after) =>
+            FindFewDifferences(getTable(before), getTable(after))?.Select(difference => difference.Key.ToArray());
     }
 
     /// <summary>Creates a filter whose argument is a value of an index. It includes the commands that change a row with it.</summary>
@@ -45,13 +49,20 @@ public static class RowFilter
 
         TState SelectState(TState state, TValue value) => createState(getTable(state).By(index, value).ToTable());
 
-        IEnumerable<byte[]> FindChanged(TState before, TState after)
+        IEnumerable<byte[]>? FindChanged(TState before, TState after)
         {
             var rows = getTable(after);
-            return rows.FindDifferences(getTable(before))
-                .SelectMany(difference => new[] { difference.Before, difference.After }.OfType<PageEntry>())
+            return FindFewDifferences(getTable(before), rows)
+                ?.SelectMany(difference => new[] { difference.Before, difference.After }.OfType<PageEntry>())
                 .SelectMany(entry => declared.GetValuesIfAny(rows.Format.ReadRow(entry.Value.Span)));
         }
+    }
+
+    private static List<PageDifference>? FindFewDifferences<TKey, TRow>(Table<TKey, TRow> before, Table<TKey, TRow> after)
+        where TKey : notnull
+    {
+        var differences = after.FindDifferences(before).Take(MaxChangedRows + 1).ToList();
+        return differences.Count <= MaxChangedRows ? differences : null;
     }
 
     private static Func<TState, Table<TKey, TRow>> WithoutNull<TState, TKey, TRow>(Func<TState, Table<TKey, TRow>?> table)

@@ -25,7 +25,7 @@ internal closed record ChangeRule
     public static ChangeRule ForAllArguments<TCommand>() =>
         ForCommands<TCommand, object?, object>((_, _) => [KeyOfAll]) with { GetKey = _ => KeyOfAll };
 
-    public sealed record OfCommands(Type CommandType, Type ResultType, CommandKeys<object?, object?> GetKeys) : ChangeRule;
+    public sealed record OfCommands(Type CommandType, Type ResultType, Func<object?, object?, IEnumerable<ChangeKey>> GetKeys) : ChangeRule;
 
     /// <param name="GetKeys">Gets an earlier and a later state.</param>
     public sealed record OfStates(Func<object?, object?, IEnumerable<ChangeKey>> GetKeys) : ChangeRule;
