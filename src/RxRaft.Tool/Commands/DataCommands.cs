@@ -19,7 +19,8 @@ internal static class DataCommands
                 if (tables is [] && input.GetValue(name) is { } missing)
                     throw new ToolException(ExitCode.Refused, $"There are no tables for '{missing}': rxraft status lists the names");
 
-                output.Print(tables, tables is [] ? ["No state machine has anything to show."] : tables.SelectMany(Format).Skip(1));
+                const string Nothing = "No state machine shows anything in Describe. To see the rows of a state, run rxraft state.";
+                output.Print(tables, tables is [] ? [Nothing] : tables.SelectMany(Format).Skip(1));
                 return ExitCode.Success;
             });
     }
