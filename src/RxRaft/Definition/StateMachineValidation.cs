@@ -82,7 +82,7 @@ internal static class StateMachineValidation
                 ? JsonContractCheck.FindProblems(typeof(TState), json.Options, "state", refusesCultures: true, application)
                 : [],
             .. TableTypes.MayContainTable(typeof(TState))
-                ? application.SelectMany(DeclaredPart.GetTypes).SelectMany(DeclaredIndex.FindMisplaced)
+                ? DeclaredIndex.FindMisplaced(typeof(TState), application.SelectMany(DeclaredPart.GetTypes))
                 : [],
             .. FindProblems(stateMachine.CommandSerializer, "command", isSeenByApply: true),
             .. FindProblems(stateMachine.ResultSerializer, "result", isSeenByApply: false),

@@ -119,6 +119,15 @@ public sealed class TableObserverTests : HelpdeskCluster
     }
 
     [Fact]
+    public void Page_without_rows_is_a_mistake_of_the_caller()
+    {
+        var query = new RaftQuery<Desk, int, RowPage<Ticket>>("page", (desk, take) => desk.Tickets.Values.GetPage(take));
+        var failure = Assert.ThrowsAny<ArgumentException>(() => query.For(0).Evaluate(new([], Edits: 0)));
+
+        Assert.Equal(RejectionCause.InvalidValue, new QueryTable<Desk>(new(1), new Helpdesk()).DescribeFailure(query.Name, failure).Cause);
+    }
+
+    [Fact]
     public void Unique_index_refuses_duplicates_only_from_its_level()
     {
         IStateMachine<Desk> machine = new Helpdesk();

@@ -102,7 +102,7 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
     public Rejected DescribeFailure(string name, Exception failure)
     {
         var subject = name.Length == 0 ? "the whole state" : $"the query '{name}'";
-        var cause = failure is InvalidCursorException ? RejectionCause.InvalidValue : RejectionCause.QueryFailed;
+        var cause = failure is InvalidPageException ? RejectionCause.InvalidValue : RejectionCause.QueryFailed;
         return new(cause, $"{subject} has failed at {node}: {Handshake.SanitizeForLog(failure.Message)}");
     }
 

@@ -19,11 +19,12 @@ public sealed class RowRange<TOrder, TKey, TRow> : IReadOnlyCollection<TRow>, IR
 
     private readonly Table<TKey, TRow> table;
     private readonly int index;
-    private readonly Bounds bounds;
+    private readonly RowBounds bounds;
 
     internal RowRange(Table<TKey, TRow> table, int index) : this(table, index, new(Start: [], End: null)) { }
 
-    private RowRange(Table<TKey, TRow> table, int index, Bounds bounds) => (this.table, this.index, this.bounds) = (table, index, bounds);
+    private RowRange(Table<TKey, TRow> table, int index, RowBounds bounds) =>
+        (this.table, this.index, this.bounds) = (table, index, bounds);
 
     /// <summary>The number of rows. It reads none of them.</summary>
     public int Count
@@ -43,22 +44,20 @@ public sealed class RowRange<TOrder, TKey, TRow> : IReadOnlyCollection<TRow>, IR
 
     private PageTree Tree => IsOfIndex && table.Rows.Count > 0 ? table.Content.Indexes[index] : table.Rows;
 
-    private KeyEncoding Order => IsOfIndex ? TableFormat<TKey, TRow>.Indexes[index].Encoding : TableFormat<TKey, TRow>.Keys;
-
     /// <summary>Tells the cursors of this order from other texts.</summary>
     private uint CursorTag => (uint)StableHash.Compute(IsOfIndex ? TableFormat<TKey, TRow>.Indexes[index].StoredName : "");
 
     /// <summary>Leaves out the rows below a value.</summary>
-    public RowRange<TOrder, TKey, TRow> From(TOrder value) => StartAt(Order.Encode(value));
+    public RowRange<TOrder, TKey, TRow> From(TOrder value) => StartAt(Encode(value));
 
     /// <summary>Leaves out the rows with a value, and those below it.</summary>
-    public RowRange<TOrder, TKey, TRow> After(TOrder value) => StartAt(DeclaredIndex.GetUpperBound(Order.Encode(value)));
+    public RowRange<TOrder, TKey, TRow> After(TOrder value) => StartAt(DeclaredIndex.GetUpperBound(Encode(value)));
 
     /// <summary>Leaves out the rows above a value.</summary>
-    public RowRange<TOrder, TKey, TRow> To(TOrder value) => EndAt(DeclaredIndex.GetUpperBound(Order.Encode(value)));
+    public RowRange<TOrder, TKey, TRow> To(TOrder value) => EndAt(DeclaredIndex.GetUpperBound(Encode(value)));
 
     /// <summary>Leaves out the rows with a value, and those above it.</summary>
-    public RowRange<TOrder, TKey, TRow> Before(TOrder value) => EndAt(Order.Encode(value));
+    public RowRange<TOrder, TKey, TRow> Before(TOrder value) => EndAt(Encode(value));
 
     /// <summary>Returns the same rows in the opposite order.</summary>
     public RowRange<TOrder, TKey, TRow> Reverse() => new(table, index, bounds with { IsReversed = !bounds.IsReversed });
@@ -73,7 +72,8 @@ public sealed class RowRange<TOrder, TKey, TRow> : IReadOnlyCollection<TRow>, IR
     /// </remarks>
     public RowPage<TRow> GetPage(int take, string? after = null)
     {
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(take);
+        if (take < 1) throw LoggableMessages.Mark(new InvalidPageException("A page must have at least 1 row", nameof(take)));
+
         var rest = string.IsNullOrEmpty(after) ? this : Skip(ReadCursor(after));
         var entries = rest.GetOwnEntries().Take(take == int.MaxValue ? take : take + 1).ToList();
         var next = entries.Count > take ? WriteCursor(entries[take - 1].Key.Span) : null;
@@ -98,8 +98,16 @@ public sealed class RowRange<TOrder, TKey, TRow> : IReadOnlyCollection<TRow>, IR
 
     internal RowRange<TOrder, TKey, TRow> At(TOrder value)
     {
-        var encoded = Order.Encode(value);
+        var encoded = Encode(value);
         return new(table, index, new(encoded, DeclaredIndex.GetUpperBound(encoded)) { Value = encoded });
+    }
+
+    /// <summary>Returns the rows whose value is a pair with one first item, as a range of the second item.</summary>
+    internal RowRange<TSecond, TKey, TRow> WithFirstItem<TFirst, TSecond>(TFirst first)
+    {
+        byte[] prefix = [.. bounds.Prefix, .. KeyEncoding.For(typeof(TFirst)).Encode(first)];
+        var rows = new RowRange<TSecond, TKey, TRow>(table, index, bounds with { Prefix = prefix }).StartAt(prefix);
+        return RowBounds.FindEndOfPrefix(prefix) is { } end ? rows.EndAt(end) : rows;
     }
 
     /// <summary>Returns the entries of the rows.</summary>
@@ -128,6 +136,8 @@ public sealed class RowRange<TOrder, TKey, TRow> : IReadOnlyCollection<TRow>, IR
     }
 
     private static byte[] GetSuccessor(ReadOnlySpan<byte> key) => [.. key, 0];
+
+    private byte[] Encode(TOrder value) => [.. bounds.Prefix, .. KeyEncoding.For(typeof(TOrder)).Encode(value)];
 
     private PageEntry FindRow(PageEntry entry) => IsOfIndex ? table.Rows.Find(DeclaredIndex.GetRowKey(entry.Key.Span))!.Value : entry;
 
@@ -170,24 +180,15 @@ public sealed class RowRange<TOrder, TKey, TRow> : IReadOnlyCollection<TRow>, IR
         var key = cursor.Length > CheckBytes ? cursor[CheckBytes..] : [];
         return key is not [] && BinaryPrimitives.ReadUInt32LittleEndian(cursor) == ComputeCheck(key)
             ? key
-            : throw LoggableMessages.Mark(new InvalidCursorException(nameof(after)));
+            : throw LoggableMessages.Mark(new InvalidPageException(
+                "The text is no cursor of these rows: pass the Next of an earlier page, or null for the first page", nameof(after)));
     }
 
     private uint ComputeCheck(ReadOnlySpan<byte> key) => CursorTag ^ (uint)StableHash.Compute(key);
-
-    /// <summary>Encoded keys, or entries of the index: from one to before another, which is null at the end of the table.</summary>
-    private readonly record struct Bounds(byte[] Start, byte[]? End)
-    {
-        public bool IsReversed { get; init; }
-
-        /// <summary>The value that all rows have in the index; null if they may have several.</summary>
-        public byte[]? Value { get; init; }
-    }
 }
 
 /// <summary>A mistake of the caller of a query, and not of the query.</summary>
-internal sealed class InvalidCursorException(string parameter)
-    : ArgumentException("The text is no cursor of these rows: pass the Next of an earlier page, or null for the first page", parameter);
+internal sealed class InvalidPageException(string message, string parameter) : ArgumentException(message, parameter);
 
 /// <summary>A <see cref="RowRange{TOrder, TKey, TRow}"/> of any types.</summary>
 internal interface IRowRange;

@@ -3,7 +3,7 @@ using System.Linq;
 
 namespace RxRaft;
 
-/// <summary>Creates a <see cref="Table{TKey, TRow}"/>.</summary>
+/// <summary>Creates a <see cref="Table{TKey, TRow}"/>, and narrows its ranges.</summary>
 public static class Tables
 {
     /// <summary>Creates a table with some rows. Collection expressions call it.</summary>
@@ -23,5 +23,14 @@ public static class Tables
         ArgumentNullException.ThrowIfNull(rows);
         ArgumentNullException.ThrowIfNull(getKey);
         return rows.Select(row => KeyValuePair.Create(getKey(row), row)).ToTable();
+    }
+
+    /// <summary>Narrows a range of pairs to those with one first item, such as the orders of one customer by their time.</summary>
+    /// <returns>The rows in the same order. The bounds of that range are values of the second item.</returns>
+    public static RowRange<TSecond, TKey, TRow> StartingWith<TFirst, TSecond, TKey, TRow>(
+        this RowRange<(TFirst, TSecond), TKey, TRow> range, TFirst first) where TKey : notnull
+    {
+        ArgumentNullException.ThrowIfNull(range);
+        return range.WithFirstItem<TFirst, TSecond>(first);
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Linq;
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -133,10 +134,35 @@ public sealed class TableTests
     [Fact]
     public void Index_that_is_declared_outside_its_row_is_named() => Assert.EndsWith(
         ".Stray belongs to no table: move it into Parcel",
-        Assert.Single(DeclaredIndex.FindMisplaced(typeof(Elsewhere<Parcel>))), StringComparison.Ordinal);
+        Assert.Single(DeclaredIndex.FindMisplaced(typeof(Parcels), [typeof(Elsewhere<Parcel>)])), StringComparison.Ordinal);
+
+    [Fact]
+    public void Misplaced_index_does_not_stop_a_state_without_its_rows() =>
+        Assert.Empty(DeclaredIndex.FindMisplaced(typeof(Table<int, string>), [typeof(Elsewhere<Parcel>)]));
+
+    [Fact]
+    public void Index_has_the_stored_values_although_the_source_of_the_rows_reuses_a_list()
+    {
+        List<string> tags = [];
+
+        var posts = Table<int, Post>.Empty.SetItems(Enumerable.Range(0, 3).Select(number =>
+        {
+            tags.Clear();
+            tags.Add($"tag{number}");
+            return new Post(tags).At(number);
+        }));
+
+        Assert.Equal([0], posts.By(Post.ByTag, "tag0").Keys);
+        Assert.Equal([1, 2], posts.Remove(0).By(Post.ByTag).Keys);
+    }
 
     private static void AssertRefused(string cause, Func<object> change) =>
         Assert.Contains(cause, Assert.ThrowsAny<ArgumentException>(change).Message, StringComparison.Ordinal);
+
+    private sealed record Post(IReadOnlyList<string> Tags)
+    {
+        public static readonly TableIndex<Post, string> ByTag = new(post => post.Tags);
+    }
 
     private sealed class Secretive
     {

@@ -57,10 +57,11 @@ internal sealed class DeclaredIndex
             .OrderBy(index => index.StoredName, StringComparer.Ordinal),
     ]);
 
-    /// <summary>Returns one text for each index that a type declares for the rows of another type. No table would have it.</summary>
-    public static IEnumerable<string> FindMisplaced(Type owner) =>
+    /// <summary>Returns one text for each index that another type declares for the rows of a state. No table would have it.</summary>
+    public static IEnumerable<string> FindMisplaced(Type state, IEnumerable<Type> owners) =>
+        from owner in owners
         from found in FindDeclarations(owner)
-        where found.Row != owner && !found.Row.ContainsGenericParameters
+        where found.Row != owner && DeclaredPart.FindPossibleTypes(state).Contains(found.Row)
         select $"the index {owner.GetPlainName()}.{found.Member.Name} belongs to no table: move it into {found.Row.GetPlainName()}";
 
     /// <summary>Returns the least key above all keys of a table, and all entries of an index, that have a value.</summary>
