@@ -27,7 +27,7 @@ internal sealed class DefinitionCheck(NodeId node, IReadOnlyList<HandledOutbox>?
         try
         {
             stateMachine.RequireValid();
-            new QueryTable<TState>(node, stateMachine).Offer(stateMachine.Queries);
+            new QueryTable<TState>(node, stateMachine, stateMachine.Queries).OfferListed();
             if (outboxes is not null) stateMachine.RequireOutboxHandlers([.. outboxes.Where(outbox => outbox.State == typeof(TState))]);
             return Unit.Default;
         }

@@ -58,10 +58,13 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
     {
         (Definition, progress) = (definition, machines.Progress);
         Shortages = new(Runtime.View, isMeasuring: () => Replica!.Memory.Meter is { IsOutrun: true }, key => Replica!.FindOutcome(key));
-        Queries = new(Id, definition);
+        Queries = new(Id, definition, definition.Queries);
         Feed = new(
             definition, Runtime.View, Runtime.Clients.Internal, Runtime.Threads.Timers, Runtime.Threads.Observers, CreateFilterChecks(),
-            isUntrusted: () => IsUntrusted);
+            isUntrusted: () => IsUntrusted)
+        {
+            RowFilters = Queries.FindRowFilters(),
+        };
         Runtime.Observers.EndWithNode(Feed.OnStopped);
         LiveQueries = StartLiveQueries();
         Client = new(new NodeChannel<TState>(this, CreateChannel(Runtime.Clients)));

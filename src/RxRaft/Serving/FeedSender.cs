@@ -116,11 +116,9 @@ internal sealed class FeedSender<TState> : IFeedSender
 
         if (findRejection() is var (cause, reason)) return Rejections.CreateReply(cause, reason);
 
-        var mayReset = allowsReset;
-        allowsReset = false;
         switch (current.Item)
         {
-            case FeedItem<TState>.Reset { Cause: ResetCause.TooOld or ResetCause.OtherHistory } reset when !mayReset:
+            case FeedItem<TState>.Reset { Cause: ResetCause.TooOld or ResetCause.OtherHistory } reset when !allowsReset:
                 return new() { ResetRequired = (int)reset.Cause };
 
             case FeedItem<TState>.Reset reset:
@@ -199,6 +197,7 @@ internal sealed class FeedSender<TState> : IFeedSender
     /// <remarks>Small fragments of a state let other subscriptions continue. Commands leave at once: no budget counts them.</remarks>
     private Reply CreateFragment()
     {
+        allowsReset = false;        // not before: a client that has got nothing would ask for the same reset again
         var limit = Math.Min(
             source.MaxFrameBytes - SerializationBuffer.EnvelopeBytes, stateBytes > 0 ? MaxStateFragmentBytes : int.MaxValue);
         var isLast = unsent.Length <= limit;

@@ -47,7 +47,7 @@ internal sealed class ServedStateMachines(
     public IRequestHandler Visit<TState>(RaftStateMachine<TState> stateMachine)
     {
         var own = node.Machines.Get<TState>();
-        own.Queries.Offer(stateMachine.Queries);
+        own.Queries.OfferListed();
         return new RequestHandler<TState>(own, clients.Options, getAddresses, this);
     }
 }

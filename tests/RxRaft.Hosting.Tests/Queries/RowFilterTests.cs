@@ -85,6 +85,21 @@ public sealed class RowFilterTests : HelpdeskCluster
     }
 
     [Fact]
+    public void Remote_subscriber_gets_a_reset_that_follows_a_page_of_other_commands()
+    {
+        Start();
+        var first = Collect(isRemote: true, desk => desk.ObserveFeed().Take(1));
+        Advance(1);
+        Store(new Ticket(20_000, Owner: 8));
+        Store([.. Enumerable.Range(0, 10_001).Select(id => new Ticket(id, Owner: id))]);
+
+        var items = Collect(isRemote: true, desk => desk.ObserveFeed(Helpdesk.EditsOfOwner.For(7), after: first[0].Position));
+        Advance(5);
+
+        Assert.Equal([7], Assert.Single(items.OfType<FeedItem<Desk>.Reset>()).State.Tickets.Keys);
+    }
+
+    [Fact]
     public void Filter_that_the_state_machine_does_not_list_is_refused()
     {
         var unlisted = RowFilter.ByKey("unlisted", (Desk desk) => desk.Tickets, tickets => new Desk(tickets, Edits: 0));

@@ -124,7 +124,9 @@ public sealed class TableObserverTests : HelpdeskCluster
         var query = new RaftQuery<Desk, int, RowPage<Ticket>>("page", (desk, take) => desk.Tickets.Values.GetPage(take));
         var failure = Assert.ThrowsAny<ArgumentException>(() => query.For(0).Evaluate(new([], Edits: 0)));
 
-        Assert.Equal(RejectionCause.InvalidValue, new QueryTable<Desk>(new(1), new Helpdesk()).DescribeFailure(query.Name, failure).Cause);
+        var rejection = new QueryTable<Desk>(new(1), new Helpdesk(), [query]).DescribeFailure(query.Name, failure);
+
+        Assert.Equal(RejectionCause.InvalidValue, rejection.Cause);
     }
 
     [Fact]

@@ -21,7 +21,8 @@ public closed record FeedItem<TState>
             RejectionCause.ResetRequired,
             $"the change feed cannot continue after {after} without a reset: " + cause switch
             {
-                ResetCause.TooOld => "the next commands are no longer kept. Allow a reset, or raise MaxFeedCommands and MaxFeedBytes",
+                ResetCause.TooOld => "the next commands are no longer kept, or one has changed too many rows for a RowFilter. "
+                    + "Allow a reset, or raise MaxFeedCommands and MaxFeedBytes, or change fewer rows at once",
                 ResetCause.Upgrade => "a new feature level has changed the state. Allow a reset",
                 ResetCause.FilterMissed => "the filter has left out a command that changes its part of the state. Correct the filter",
                 _ => "the position is not in the history of this cluster, which may have been restored. Allow a reset",
@@ -76,6 +77,7 @@ public enum ResetCause
     Start = 0,
 
     /// <summary>The next commands are no longer kept. The subscriber misses them, but the state contains their effects.</summary>
+    /// <remarks>It is also the cause if a command has changed too many rows for a <c>RowFilter</c>.</remarks>
     TooOld = 1,
 
     /// <summary>

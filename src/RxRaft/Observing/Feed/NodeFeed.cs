@@ -11,7 +11,6 @@ internal sealed class NodeFeed<TState>
     private readonly LocalNodeView node;
     private readonly Func<bool> isUntrusted;
     private readonly ResultSizes resultSizes;
-    private readonly RowKeys<TState>[] rowFilters;
     private readonly ISerializer<ICommand<TState>> serializer;
     private readonly RecentValues<ICommand<TState>> decoded;
     private readonly ConcurrentDictionary<FilterKeys<TState>, FilterIndex<TState>> filterIndexes = [];
@@ -23,7 +22,6 @@ internal sealed class NodeFeed<TState>
     {
         (this.node, this.isUntrusted, FilterChecks) = (node, isUntrusted, filterChecks);
         resultSizes = new(node.State.Options.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
-        rowFilters = RowKeys<TState>.FindAll(stateMachine);
         serializer = stateMachine.CommandSerializer;
         decoded = new(node.State.Options.Limits.FeedLimit);
         Observers = observers;
@@ -42,6 +40,9 @@ internal sealed class NodeFeed<TState>
     public event Action? Advanced;
 
     public ObserverScheduler Observers { get; }
+
+    /// <summary>The window keeps the keys that these find for each command.</summary>
+    public RowKeys<TState>[] RowFilters { get; init; } = [];
 
     public FeedWindow<TState> Window { get; }
 
@@ -93,8 +94,8 @@ internal sealed class NodeFeed<TState>
     {
         var resultSize = command is { } applied ? resultSizes.Measure(applied.Result, applied.Bytes.Length, state) : 0;
         var kept = command;
-        if (rowFilters is not [] && command is { } plain)
-            kept = plain with { RowKeys = RowKeys<TState>.FindChanged(rowFilters, Window.Latest.State, state) };
+        if (RowFilters is not [] && command is { } plain)
+            kept = plain with { RowKeys = RowKeys<TState>.FindChanged(RowFilters, Window.Latest.State, state) };
         Window.Append(kept, resultSize, entry, state, isConfiguration);
         if (command is { } last) FilterChecks.Checkpoints.Add(entry.Index, state, last.Bytes);
         Signal.Raise();

@@ -14,11 +14,6 @@ internal sealed class RowKeys<TState>(string filterName, Func<TState, TState, IE
     /// <summary>It tells the keys of the filters apart. As a key, it means that those of this filter are unknown.</summary>
     private readonly ulong space = StableHash.Compute(filterName);
 
-    /// <summary>Returns those of the filters that a state machine lists.</summary>
-    public static RowKeys<TState>[] FindAll(IStateMachine<TState> stateMachine) => TableTypes.MayContainTable(typeof(TState))
-        ? [.. stateMachine.Queries.OfType<IFeedFilter<TState>>().Select(filter => filter.RowKeys).OfType<RowKeys<TState>>()]
-        : [];
-
     public static ulong[] FindChanged(RowKeys<TState>[] filters, TState before, TState after) =>
         SameValue.IsSameState(before, after) ? [] : [.. filters.SelectMany(filter => filter.FindChanged(before, after))];
 

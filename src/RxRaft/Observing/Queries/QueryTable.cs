@@ -6,7 +6,8 @@ using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 namespace RxRaft;
 
 /// <summary>The queries and filters of one state machine at a node, for its local and its remote callers. Thread-safe.</summary>
-internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stateMachine)
+/// <param name="listed">Those that the state machine lists.</param>
+internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stateMachine, IEnumerable<RaftQuery> listed)
 {
     private volatile Dictionary<string, RaftQuery>? offered;
 
@@ -14,12 +15,15 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
 
     public QuerySerializers Serializers { get; } = QuerySerializers.Of(stateMachine);
 
-    /// <summary>Accepts only these queries and filters from now on.</summary>
+    public RowKeys<TState>[] FindRowFilters() =>
+        [.. listed.OfType<IFeedFilter<TState>>().Select(filter => filter.RowKeys).OfType<RowKeys<TState>>()];
+
+    /// <summary>Accepts only the listed queries and filters from now on.</summary>
     /// <exception cref="ArgumentException">Two have one name, or one is for other types or cannot be serialized.</exception>
-    public void Offer(IEnumerable<RaftQuery> queries)
+    public void OfferListed()
     {
         var byName = new Dictionary<string, RaftQuery>();
-        foreach (var query in queries)
+        foreach (var query in listed)
         {
             if (!query.StateType.IsAssignableFrom(typeof(TState)))
                 throw new ArgumentException($"The query '{query.Name}' reads a {query.StateType}, but the state is a {typeof(TState)}");
@@ -108,7 +112,7 @@ internal sealed class QueryTable<TState>(NodeId node, IStateMachine<TState> stat
 
     /// <summary>A node that serves no clients runs any definition, but it finds the keys only of the row filters that are listed.</summary>
     private RaftQuery? FindUnlisted(RaftQuery? query) => query is IFeedFilter<TState> { RowKeys: not null }
-        ? stateMachine.Queries.FirstOrDefault(listed => listed.Name == query.Name)
+        ? listed.FirstOrDefault(other => other.Name == query.Name)
         : query;
 
     private TOut RunFilter<TIn, TOut>(string name, Func<TIn, TOut> function, TIn input)

@@ -6,8 +6,8 @@ namespace RxRaft;
 /// <summary>Creates filters of the change feed that get their keys from a table, so that no command can be missed.</summary>
 /// <remarks>
 /// Such a filter must be in <see cref="RaftStateMachine.Queries"/>, as a static field of the state machine is. Every node compares the
-/// table before and after each command, which costs what the command has changed. Instead of a command that changes more than 10,000 rows,
-/// the subscribers of the filter get a reset.
+/// table before and after each command, which costs what the command has changed. If a command changes more than 10,000 rows, the
+/// subscribers of the filter get a reset, which can skip other commands too.
 /// </remarks>
 public static class RowFilter
 {
@@ -51,10 +51,11 @@ public static class RowFilter
 
         IEnumerable<byte[]>? FindChanged(TState before, TState after)
         {
-            var rows = getTable(after);
-            return FindFewDifferences(getTable(before), rows)
+            var (earlier, later) = (getTable(before), getTable(after));
+            var format = later.ChooseFormat(earlier);
+            return FindFewDifferences(earlier, later)
                 ?.SelectMany(difference => new[] { difference.Before, difference.After }.OfType<PageEntry>())
-                .SelectMany(entry => declared.GetValuesIfAny(rows.Format.ReadRow(entry.Value.Span)));
+                .SelectMany(entry => declared.GetValuesIfAny(format.ReadRow(entry.Value.Span)));
         }
     }
 

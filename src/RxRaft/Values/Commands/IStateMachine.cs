@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using System.Text.Json;
 
 namespace RxRaft;
@@ -10,8 +9,6 @@ internal interface IStateMachine<TState> : IReplicatedMachine<TState>, ISerializ
     CommandTable<TState> Commands { get; }
 
     ISerializer<ICommand<TState>> CommandSerializer { get; }
-
-    IEnumerable<RaftQuery> Queries { get; }
 
     /// <summary>The class that the application wrote, even if a check or a simulated fault wraps the state machine.</summary>
     Type ApplicationType { get; }

@@ -148,7 +148,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, IEquata
 
         return new() { Added = Create(added), Updated = Create(updated), Removed = Create(removed) };
 
-        Table<TKey, TRow> Create(List<PageChange> changes) => new(Format, default(PageTree).Apply([.. changes]));
+        Table<TKey, TRow> Create(List<PageChange> changes) => new(ChooseFormat(earlier), default(PageTree).Apply([.. changes]));
     }
 
     /// <summary>Returns the keys and rows, in the order of the keys.</summary>
@@ -194,11 +194,14 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, IEquata
         return new(wanted, edit.Complete());
     }
 
-    /// <summary>Returns the entries that differ from those of another table. All have the format of this one.</summary>
+    /// <summary>Returns the format for a comparison with another table. That of <c>[]</c> lacks the converters of any rows.</summary>
+    internal TableFormat<TKey, TRow> ChooseFormat(Table<TKey, TRow> other) => rows.Count == 0 ? other.Format : Format;
+
+    /// <summary>Returns the entries that differ from those of another table, in the format of <see cref="ChooseFormat"/>.</summary>
     internal IEnumerable<PageDifference> FindDifferences(Table<TKey, TRow> earlier)
     {
         earlier.ReadAll();
-        return PageDifference.FindAll(earlier.InFormat(Format).rows, ReadAll());
+        return PageDifference.FindAll(earlier.InFormat(ChooseFormat(earlier)).rows, ReadAll());
     }
 
     private static void Set(TableEdit<TKey, TRow> edit, KeyValuePair<TKey, TRow> item) => edit.Set(item.Key, item.Value);

@@ -1,6 +1,6 @@
 using System.Collections.Generic;
-using System.Linq;
 using System.Collections.Immutable;
+using System.Linq;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Parcels = RxRaft.Table<int, RxRaft.Tests.Parcel>;
@@ -135,6 +135,17 @@ public sealed class TableTests
     public void Index_that_is_declared_outside_its_row_is_named() => Assert.EndsWith(
         ".Stray belongs to no table: move it into Parcel",
         Assert.Single(DeclaredIndex.FindMisplaced(typeof(Parcels), [typeof(Elsewhere<Parcel>)])), StringComparison.Ordinal);
+
+    [Fact]
+    public void Empty_table_is_compared_in_the_format_of_the_other_one()
+    {
+        var stored = TableSnapshots.Read<Parcels>(TableSnapshots.Write(Two));
+
+        var removed = Parcels.Empty.GetChangesSince(stored).Removed;
+
+        Assert.NotSame(Parcels.Empty.Format, stored.Format);
+        Assert.Same(stored.Format, removed.Format);
+    }
 
     [Fact]
     public void Misplaced_index_does_not_stop_a_state_without_its_rows() =>
