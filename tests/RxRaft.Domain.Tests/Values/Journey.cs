@@ -44,6 +44,9 @@ internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOp
             await VisitAsync(web, "remote");
             Expect("outbox", await courier.Received.Task);
 
+            // The first status compiles much code. On a busy machine that takes longer than the tool waits for a node.
+            using var http = new HttpClient();
+            await http.GetStringAsync(new Uri($"{node.Urls.Single()}/raft"));
             var shown = await RunToolAsync("state", "--url", node.Urls.Single());
             Expect("rxraft state", Read<State>(Encoding.UTF8.GetBytes(shown)).Stored!.Value);
         }
