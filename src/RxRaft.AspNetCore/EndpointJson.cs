@@ -9,6 +9,7 @@ namespace RxRaft.AspNetCore;
 /// <summary>The JSON contracts of the endpoints. They do not depend on the options of the application.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ClusterStatus))]
+[JsonSerializable(typeof(ErasureReport))]
 [JsonSerializable(typeof(IEnumerable<TableReport>))]
 [JsonSerializable(typeof(IEnumerable<JobStatus>))]
 [JsonSerializable(typeof(JobStatus))]

@@ -62,8 +62,9 @@ public static class RaftEndpointRouteBuilderExtensions
             .Describe("CheckRaftStop", "Checks that the cluster would keep working without a node.", 400, 404, 409);
 
         // No change is a POST, because a form on another site could send that with the cookies of an operator.
-        var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy))
-            .AddEndpointFilter(new AuditLog(app.ServiceProvider.GetRequiredService<ILoggerFactory>()));
+        var unaudited = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy));
+        var restricted = unaudited.MapGroup("").AddEndpointFilter(new AuditLog(app.ServiceProvider.GetRequiredService<ILoggerFactory>()));
+        MapContinuousBackup(new(operations), restricted, unaudited);
         var data = new DataEndpoints(operations, app.ServiceProvider.GetService<RaftSettings>());
         var dataPolicy = PolicyFilter.Create(app.ServiceProvider, options.DataPolicy);
         MapData(data, all, restricted, dataPolicy);
@@ -78,6 +79,8 @@ public static class RaftEndpointRouteBuilderExtensions
             .Describe("TransferRaftLeadership", "Makes another voter the leader.", 400, 404, 409, 504);
         restricted.MapPut("snapshot", endpoints.TakeSnapshot)
             .Describe("TakeRaftSnapshot", "Takes a snapshot at this node, which shortens its log.", 409, 504);
+        restricted.MapPut("erasure", endpoints.Erase)
+            .Describe<ErasureReport>("EraseRaftHistory", "Lets all members forget what is no longer in a state.", 409, 504);
         restricted.MapPut("confirmation", endpoints.ConfirmRestore)
             .Describe("ConfirmRaftRestore", "Lets a restored cluster serve before a majority of its peers has joined.", 409, 504);
         restricted.MapPut("upgrade", endpoints.FinishUpgrade)
@@ -249,6 +252,17 @@ public static class RaftEndpointRouteBuilderExtensions
         restricted.MapPut("jobs/{name}/skipped/{occurrence}", jobs.Skip)
             .Describe("SkipRaftJob", "Skips the current or the next occurrence of a job.", 400, 409, 504);
         restricted.MapDelete("jobs/{name}", jobs.Remove).Describe("RemoveRaftJob", "Removes a job that no process has any more.", 409, 504);
+    }
+
+    /// <remarks>A report every few seconds would fill the audit log.</remarks>
+    private static void MapContinuousBackup(BackupEndpoints backup, RouteGroupBuilder restricted, RouteGroupBuilder unaudited)
+    {
+        restricted.MapGet("backup/entries", backup.GetEntries).WithName("FollowRaftLog")
+            .WithSummary("Streams the committed entries after a position, for a continuous backup.")
+            .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(400);
+        unaudited.MapPut("backup/progress/{unixMilliseconds}", backup.ReportProgress).WithName("ReportRaftBackup")
+            .WithSummary("Tells this node up to which time a continuous backup can be restored, for its metrics.")
+            .Produces(StatusCodes.Status204NoContent).ProducesProblem(400);
     }
 
     private static void MapReads(ReadEndpoints reads, RouteGroupBuilder restricted)

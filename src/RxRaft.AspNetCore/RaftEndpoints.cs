@@ -68,6 +68,12 @@ internal sealed class RaftEndpoints(RaftOperations operations)
 
     public Task<IResult> TakeSnapshot(CancellationToken aborted) => GetStatusAfter(operations.TakeSnapshotAsync(aborted), aborted);
 
+    public async Task<IResult> Erase(HttpResponse response, CancellationToken aborted)
+    {
+        AbortWhenHostStops(response);
+        return Results.Json(await operations.EraseAsync(aborted).ConfigureAwait(false), EndpointJson.Default.ErasureReport);
+    }
+
     public Task<IResult> ConfirmRestore(CancellationToken aborted) => GetStatusAfter(operations.ConfirmRestoreAsync(aborted), aborted);
 
     public Task<IResult> FinishUpgrade(CancellationToken aborted) => GetStatusAfter(operations.FinishUpgradeAsync(aborted), aborted);

@@ -137,6 +137,7 @@ public static class Raft
         Input.Bootstrap(var request) => Bootstrap.OnBootstrap(state, request),
         Input.TrustStorage(var request) => RestoredStorage.OnTrustStorage(state, request),
         Input.EndPause(var request, var pause) => Membership.OnEndPause(state, request, pause),
+        Input.Erase(var request) => Membership.OnErase(state, request),
         Input.FinishUpgrade(var request) => Upgrades.OnFinishUpgrade(state, request),
         Input.UpgradeTried dryRun => Upgrades.OnUpgradeTried(state, dryRun),
         Input.StateMachineRequested(var name) => Upgrades.OnStateMachineRequested(state, name),

@@ -3,6 +3,7 @@ using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace RxRaft.Hosting;
@@ -119,6 +120,31 @@ public sealed class RaftBuilder
             return new LeaderServiceHost<T>(provider, progressTimeout, (service, context, stop) =>
                 new HostedServiceExecution(service, context, context.Lease, host.DrainTimeout, host.Time).RunAsync(stop));
         });
+        return this;
+    }
+
+    /// <summary>Saves each committed entry in a directory within about a second, as <c>rxraft backup --follow</c> does.</summary>
+    /// <param name="directory">On another disk than the node's data. Of several nodes with the same one, one writes at a time.</param>
+    /// <param name="retention">For how long each point can be restored: 1 hour to 100 years, by default 7 days.</param>
+    /// <exception cref="ArgumentException">The path has quotes or a variable, or the time is out of range.</exception>
+    /// <exception cref="InvalidOperationException">This is the builder of a client.</exception>
+    /// <remarks>
+    /// It reads from this node, and pauses while that has no leader. A problem is logged as a warning, and shows in the metric
+    /// <c>rxraft.backup.lag</c>. A node without a <see cref="RaftOptions.DataDirectory"/>, as in a test, writes nothing.
+    /// </remarks>
+    public RaftBuilder AddContinuousBackup(string directory, TimeSpan? retention = null)
+    {
+        RequireNode(nameof(AddContinuousBackup), "add it to a node, or run rxraft backup --follow");
+        ArgumentException.ThrowIfNullOrEmpty(directory);
+        if (TypedPath.FindProblem(directory) is { } problem)
+            throw new ArgumentException($"The directory is {TypedText.Quote(directory)}, {problem}", nameof(directory));
+
+        var kept = retention ?? TimeSpan.FromDays(ContinuousBackup.DefaultDays);
+        ArgumentOutOfRangeException.ThrowIfLessThan(kept, TimeSpan.FromHours(1), nameof(retention));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(kept, TimeSpan.FromDays(ContinuousBackup.MaxDays), nameof(retention));
+        Services.AddSingleton<IHostedService>(provider => new ContinuousBackupService(
+            directory, kept, provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<RaftOperations>(),
+            provider.GetRequiredService<ILoggerFactory>()));
         return this;
     }
 

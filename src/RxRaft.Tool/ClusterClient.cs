@@ -18,6 +18,9 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
     /// <summary>The longest wait for a change.</summary>
     public TimeSpan MaxWait => maxWait;
 
+    /// <summary>The address of the status at each node.</summary>
+    public IReadOnlyList<Uri> Urls => urls;
+
     /// <summary>Asks all addresses for the status at the same time.</summary>
     public async Task<NodeAnswers> AskAllAsync(CancellationToken cancellationToken) =>
         new(await Task.WhenAll(urls.Select(url => AskAsync(url, cancellationToken))));
@@ -31,6 +34,13 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
     {
         using var request = new HttpRequestMessage(method, $"{url}/{path}");
         return await SendAsync(request, maxWait, ReadStatusAsync, cancellationToken);
+    }
+
+    /// <summary>Tells one node something that needs no answer.</summary>
+    public async Task NotifyAsync(Uri url, string path, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Put, $"{url}/{path}");
+        using var response = await SendAsync(request, maxWait, (answer, _) => Task.FromResult(answer), cancellationToken);
     }
 
     /// <summary>Requests a change that has an answer of its own.</summary>

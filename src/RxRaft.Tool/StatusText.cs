@@ -27,6 +27,7 @@ internal static class StatusText
         .. FindProblems(status),
         .. ToSentence(status.ToleranceDescription),
         .. DescribeOldSnapshots(status),
+        .. DescribePendingErasures(status),
         .. DescribeLostQuorum(status),
     ];
 
@@ -99,6 +100,10 @@ internal static class StatusText
     private static IEnumerable<string> DescribeOldSnapshots(ClusterStatus status) => status.Members
         .Where(member => member.Node?.SnapshotFeatureLevel < status.FeatureLevel)
         .Select(member => $"S{member.Id} has no snapshot at feature level {status.FeatureLevel} yet: do not raise MinFeatureLevel.");
+
+    private static IEnumerable<string> DescribePendingErasures(ClusterStatus status) => status.Members
+        .Where(member => member.Node?.ErasedIndex < status.ErasureIndex)
+        .Select(member => $"S{member.Id} has not finished the erasure of entry {status.ErasureIndex}.");
 
     private static IEnumerable<string> FormatClients(IReadOnlyList<ClientStatus> clients) => clients.Count == 0 ? [] : FormatTable(
     [

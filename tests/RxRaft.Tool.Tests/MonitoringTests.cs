@@ -90,6 +90,7 @@ public sealed class MonitoringTests(MonitoringTests.Scrape scrape) : IClassFixtu
                     $"Tls:CertificateAuthorityPath={tls}/ca.pem");
             await replicas.WaitUntilHealthy(3);
             await replicas.SetFlag(replicas.Leader, "a");
+            (await replicas.Http.PutAsync($"{replicas.GetUrl(replicas.Leader)}/raft/backup/progress/1", content: null)).Dispose();
 
             var job = Find(Read("prometheus.yml"), @"job_name: (\w+)").Single().First;
             var page = "";

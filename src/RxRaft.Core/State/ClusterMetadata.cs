@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Text.Json.Serialization;
 
 namespace RxRaft.Protocol;
 
@@ -59,6 +60,11 @@ public sealed record ClusterMetadata(
 
     /// <summary>Whether the restore at <see cref="RestoreIndex"/> has changed the name of the cluster.</summary>
     public bool IsClone { get; init; }
+
+    /// <summary>The configuration entry of the latest erasure; zero if there was none. From library level 2.</summary>
+    /// <remarks>At that entry, stored results are removed. A node whose snapshot includes it keeps no earlier entry.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public LogIndex ErasureIndex { get; init; }
 
     /// <summary>Whether there is no cluster yet, so that the other properties have no meaning.</summary>
     public bool IsEmpty => LibraryLevel == 0;

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace RxRaft.Protocol;
 
 /// <summary>The pending requests of clients and operators at a leader. They end when the node steps down.</summary>
@@ -88,6 +90,10 @@ public sealed record PendingMembershipChange(
 
     /// <summary>The pause that the change ends, if any.</summary>
     public ClusterPauses EndedPause { get; init; }
+
+    /// <summary>The lowest <see cref="ClusterMetadata.ErasureIndex"/> that completes the change; zero unless it is an erasure.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public LogIndex MinErasureIndex { get; init; }
 
     /// <summary>Until when a leader that the change removes waits for its work; none unless it has begun to wait.</summary>
     public Option<MonotonicTime> DrainDeadline { get; init; }

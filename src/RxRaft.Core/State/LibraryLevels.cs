@@ -14,6 +14,12 @@ internal static class LibraryLevels
     /// <summary>From this level, an entry can depend on a timer or on leases.</summary>
     public const int Conditions = 2;
 
+    /// <summary>From this level, a configuration can have a <see cref="ClusterMetadata.ErasureIndex"/>.</summary>
+    public const int Erasure = 2;
+
+    /// <summary>From this level, the entry that opens a session names its proposer.</summary>
+    public const int Proposers = 2;
+
     /// <summary>The most characters in the name of a release.</summary>
     public const int MaxReleaseLength = 32;
 

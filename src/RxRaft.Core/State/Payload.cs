@@ -11,7 +11,8 @@ public closed record Payload
     public int Size => this switch
     {
         Command command => command.Bytes.Length + command.FenceSize,
-        Noop or CheckState or OpenSession => 0,
+        Noop or CheckState => 0,
+        OpenSession open => Encoding.UTF8.GetByteCount(open.Proposer),
         ClockTick => sizeof(long),
         ClaimStream claim => 2 * sizeof(long) + Encoding.UTF8.GetByteCount(claim.Name),
         Configure configure => GetSize(configure.Configuration),
@@ -110,6 +111,9 @@ public closed record Payload
         /// <see cref="ProtocolOptions.SessionLifetime"/> of the proposing node. Above 0, at most one day.
         /// </summary>
         public TimeSpan Lifetime { get; init; } = ProtocolOptions.Default.SessionLifetime;
+
+        /// <summary>Names the node or the client that uses the session, only for operators. Empty at library level 1.</summary>
+        internal string Proposer { get; init; } = "";
 
         /// <summary>Returns the id of the session, if this is the entry at an index.</summary>
         internal SessionId GetSessionId(LogIndex index) => SessionId.Create(Request.Session.MachineNumber, index);

@@ -17,6 +17,9 @@ public sealed record Snapshot(LogPosition LastIncluded, ClusterConfiguration Con
     /// <summary>The snapshot of a node that has not joined a cluster.</summary>
     public static readonly Snapshot Empty = CreateInitial(ClusterConfiguration.Empty);
 
+    /// <summary>The entry of the latest erasure that it includes; zero if there is none.</summary>
+    internal LogIndex ErasureIndex => Configuration.Metadata.ErasureIndex;
+
     /// <summary>Creates the snapshot with which a cluster begins: no entries, an empty state, and the first members.</summary>
     public static Snapshot CreateInitial(ClusterConfiguration configuration) => new(LogPosition.Zero, configuration, Size: 0);
 }

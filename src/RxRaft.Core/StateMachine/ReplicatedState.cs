@@ -182,6 +182,7 @@ internal static class ReplicatedState
             builder.Keys.MakeRoom(builder.ElapsedTime, room: 0);
 
         builder.LibraryLevel = LibraryLevels.GetActive(metadata);
+        if (metadata.ErasureIndex == builder.LastApplied) builder.EraseResults();
         var level = metadata.GetFeatureLevel(builder.MachineName);
         var isRestore = metadata.RestoreIndex == builder.LastApplied;
         builder.AwaitsRestore |= isRestore;

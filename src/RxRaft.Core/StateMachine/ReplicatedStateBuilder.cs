@@ -117,6 +117,14 @@ internal sealed class ReplicatedStateBuilder<TState>
         sessions = NamedStreams.RemoveFingerprints(sessions);
     }
 
+    /// <summary>Removes the results and the messages of exceptions from sessions and keys. These still recognize each duplicate.</summary>
+    internal void EraseResults()
+    {
+        UnloadActiveSession();
+        sessions = sessions.EraseResults();
+        Keys.EraseResults();
+    }
+
     /// <summary>Finds the session of a command, makes it the active one, and restarts its lifetime.</summary>
     /// <returns>Null if the session has expired.</returns>
     internal ActiveSession? FindSession(SessionId id)

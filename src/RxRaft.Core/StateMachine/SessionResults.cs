@@ -55,6 +55,14 @@ internal readonly struct SessionResults : IEquatable<SessionResults>
         OutOfOrder = OutOfOrder?.RemoveBelow(below),
     };
 
+    /// <summary>Returns the same commands, each with the outcome of <see cref="StoredOutcomeFormat.Erase"/>.</summary>
+    internal SessionResults Erase()
+    {
+        var erased = Empty.RemoveBelow(FirstUnanswered);
+        foreach (var (sequence, outcome) in ToSortedArray()) erased = erased.Add(sequence, StoredOutcomeFormat.Erase(outcome));
+        return erased;
+    }
+
     /// <inheritdoc/>
     public bool Equals(SessionResults other) =>
         FirstUnanswered == other.FirstUnanswered && ToSortedArray().AsSpan().SequenceEqual(other.ToSortedArray());

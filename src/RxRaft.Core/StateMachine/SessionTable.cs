@@ -63,6 +63,9 @@ internal sealed record SessionTable(Map<Ascending<SessionId>, SessionId, StoredS
     internal SessionTable RemoveExpired(TimeSpan now) =>
         With(ById.Fold(ById, (sessions, id, session) => session.HasExpired(now) ? sessions.Remove(id) : sessions));
 
+    internal SessionTable EraseResults() => With(ById.Fold(ById, (sessions, id, session) =>
+        sessions.SetItem(id, session with { Results = session.Results.Erase() })));
+
     /// <summary>Replaces a session, and adds the commands that it has applied meanwhile to its stream.</summary>
     /// <param name="lastCommand">The fingerprint of the last of those; 0 if it is unknown.</param>
     internal SessionTable SetSession(SessionId id, StoredSession session, ulong lastCommand = 0)

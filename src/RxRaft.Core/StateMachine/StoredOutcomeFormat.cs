@@ -27,12 +27,18 @@ internal sealed class StoredOutcomeFormat(
     private const ulong LostMarker = 0, FailedMarker = 1, RejectedMarker = 2;
 
     private static readonly RequestOutcome<RaftResult> Lost = new RequestOutcome<RaftResult>.ResultLost(
-        "it did not survive a snapshot or an upgrade, and a warning in the log of a node says why");
+        "an operator has erased it, or it did not survive a snapshot or an upgrade, and a warning in the log of a node says why");
 
     private readonly LimitedBuffer buffer = new();
 
     /// <summary>The results that were dropped so far.</summary>
     public Option<DroppedResults> Dropped { get; private set; }
+
+    /// <summary>Returns an outcome without the application's data. It still says whether the command was applied.</summary>
+    public static RequestOutcome<RaftResult> Erase(RequestOutcome<RaftResult> outcome) =>
+        outcome.IsApplied ? Lost
+        : outcome is RequestOutcome<RaftResult>.Failed failed ? failed with { Message = "An operator has erased the message" }
+        : outcome;
 
     public void Write(IBufferWriter<byte> writer, RequestOutcome<RaftResult> outcome) => Write(writer, results: writer, outcome);
 

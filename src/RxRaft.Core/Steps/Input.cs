@@ -68,6 +68,10 @@ public closed record Input
     /// <param name="Pause">The pause. It is no error if it has ended before.</param>
     public sealed record EndPause(RequestId Request, ClusterPauses Pause) : Input;
 
+    /// <summary>An operator lets all members forget what is no longer in the states. Only the leader accepts it.</summary>
+    /// <param name="Request">Ends in an <see cref="Effect.Answer"/>, when the entry of the erasure is committed.</param>
+    public sealed record Erase(RequestId Request) : Input;
+
     /// <summary>An operator requests the levels and state machines that all members support, even if some hold upgrades.</summary>
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
     public sealed record FinishUpgrade(RequestId Request) : Input;

@@ -96,8 +96,9 @@ public readonly record struct Transition(NodeState State, Seq<Effect> Effects, S
         var sameVote = State.CurrentTerm == before.CurrentTerm && State.VotedFor.IsSameAs(before.VotedFor);
         if (sameLog && sameVote && metadata is null) return None;
 
-        var lastKeptIndex = sameLog
-            ? State.Log.LastIndex
+        // An erasure writes the remaining entries again, so that the storage can delete all files that have erased ones.
+        var lastKeptIndex = sameLog ? State.Log.LastIndex
+            : State.Snapshot.ErasureIndex > before.Snapshot.ErasureIndex ? State.Log.Base.Index
             : LogIndex.Max(State.Log.FindLastCommonIndex(before.Log), State.Log.Base.Index);
         var snapshot = ReferenceEquals(State.Snapshot, before.Snapshot) ? Option<Snapshot>.None : State.Snapshot;
         return new Effect.Persist(

@@ -51,6 +51,7 @@ internal sealed class NodeFactory(
                 LogMissingCheck    = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).CheckUnavailable,
                 LogWrongKeys       = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory)).QueryKeysWrong,
                 LogWrongFilter     = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory)).FeedFilterWrong,
+                LogUnappliedCommand = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).CommandNotApplied,
                 Outboxes           = options.RequiresOutboxHandlers ? [.. handled] : null,
             };
 
@@ -71,7 +72,7 @@ internal sealed class NodeFactory(
             });
             outboxes.Start(node, options, environment.Time);
             foreach (var alarm in alarms) alarm.Start(node);
-            return new(node, resources, storage, telemetry, log);
+            return new(node, resources, storage, telemetry, log) { BackupLag = metrics.BackupLag };
         }
         catch (Exception)
         {

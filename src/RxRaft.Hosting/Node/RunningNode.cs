@@ -10,6 +10,8 @@ internal sealed record RunningNode(
 {
     private static readonly TimeSpan MaxLogWait = TimeSpan.FromSeconds(2);
 
+    public required BackupLag BackupLag { get; init; }
+
     /// <summary>Stops the node, then closes its journal, its transport and its storage.</summary>
     /// <param name="cancellationToken">
     /// Ends the wait: the node stops at once, and the other resources are closed in the background.

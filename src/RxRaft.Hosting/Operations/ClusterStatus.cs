@@ -51,6 +51,9 @@ public sealed record ClusterStatus
 
     /// <summary>The age of the oldest idempotency key of each state machine, in one line of English; null without keys.</summary>
     public string? KeyDescription { get; init; }
+
+    /// <summary>The entry of the latest erasure; 0 if there was none. Compare it with <see cref="NodeReport.ErasedIndex"/>.</summary>
+    public ulong ErasureIndex { get; init; }
 }
 
 /// <summary>The remote clients of one state machine that run one version of one program. They report these values themselves.</summary>
@@ -163,6 +166,9 @@ public sealed record NodeReport
 
     /// <summary>The size of the snapshot.</summary>
     public required long SnapshotBytes { get; init; }
+
+    /// <summary>The node has finished all erasures up to this entry.</summary>
+    public ulong ErasedIndex { get; init; }
 
     /// <summary>The estimated memory of each state in bytes, by the name of its state machine. Empty until it is measured.</summary>
     public IReadOnlyDictionary<string, long> StateBytes { get; init => field = value ?? NoSizes; } = NoSizes;

@@ -15,7 +15,7 @@ internal sealed record OperatorRequest(
 {
     public const string Status = "status", Add = "add", AddLearner = "add-learner", Remove = "remove", Transfer = "transfer";
     public const string StartOutbox = "start-outbox", ConfirmRestore = "confirm-restore", FinishUpgrade = "finish-upgrade";
-    public const string Admit = "admit";
+    public const string Admit = "admit", Erase = "erase";
 
     /// <summary>For how long all commands are admitted.</summary>
     public TimeSpan? Duration { get; init; }
@@ -47,6 +47,9 @@ internal sealed record OperatorReply(
 {
     /// <summary>Comes with the status, if the sender has a leader.</summary>
     public AvailabilityReport? Availability { get; init; }
+
+    /// <summary>The entry of the erasure that was requested.</summary>
+    public ulong? ErasureIndex { get; init; }
 
     public static OperatorReply From(RequestOutcome outcome) => outcome.FindFailure() switch
     {

@@ -79,6 +79,9 @@ internal sealed class OperatorRequestHandler(
                 return ToReply(await node.Operators.TryEndPause(ClusterPauses.Service).ConfigureAwait(false));
             case OperatorRequest.FinishUpgrade:
                 return ToReply(await node.Operators.TryFinishUpgrade().ConfigureAwait(false));
+            case OperatorRequest.Erase:
+                var erased = ToReply(await node.Operators.TryErase().ConfigureAwait(false));
+                return erased with { ErasureIndex = node.State.Configuration.Metadata.ErasureIndex.Value };
             case OperatorRequest.Admit when request.Duration is { } duration:
                 return await AdmitAsync(duration).ConfigureAwait(false);
             default:

@@ -22,6 +22,8 @@ public sealed class RaftOperations
 
     private OperatorRequestHandler Handler => operators.Handler;
 
+    internal IBackupSource BackupSource => new LocalBackupSource(this, host);
+
     /// <exception cref="RaftRequestException">The node does not run.</exception>
     internal RaftNode Node => Handler.Node is { Completion.IsCompleted: false } node
         ? node
@@ -118,6 +120,24 @@ public sealed class RaftOperations
     /// <exception cref="RaftRequestException">The request has failed.</exception>
     public async Task TakeSnapshotAsync(CancellationToken cancellationToken = default) =>
         await (await GetNodeAsync(cancellationToken).ConfigureAwait(false)).TakeSnapshotAsync(cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Lets all members forget what is no longer in a state. First propose the command that removes the data.</summary>
+    /// <returns>
+    /// Who has finished. It waits up to 10 minutes, but not for a member that is away or cannot take a snapshot: that one erases as soon
+    /// as it can.
+    /// </returns>
+    /// <remarks>
+    /// Each member takes a snapshot, and deletes its earlier entries and snapshots, the commands of its change feeds, its journal, and the
+    /// results of idempotency keys. A repeated request is still not applied twice, but gets a <see cref="ResultLostException"/>. The
+    /// cluster serves meanwhile. Backups do not change.
+    /// </remarks>
+    /// <exception cref="RaftRequestException">The request has failed. It is safe to repeat it.</exception>
+    public async Task<ErasureReport> EraseAsync(CancellationToken cancellationToken = default)
+    {
+        var reply = await ExecuteAtLeaderAsync(new(OperatorRequest.Erase), cancellationToken).ConfigureAwait(false);
+        return await ErasureProgress.WaitAsync(reply.ErasureIndex!.Value, Handler.Status, host.Time, cancellationToken)
+            .ConfigureAwait(false);
+    }
 
     /// <summary>Takes a backup from this node, with every write that was acknowledged before the call.</summary>
     /// <param name="allowStale">Takes the node's whole log instead, without a leader: see <see cref="BackupInfo.MayBeStale"/>.</param>
@@ -220,7 +240,7 @@ public sealed class RaftOperations
     private StateMachineNode<TState> GetStateMachine<TState>() => Node.Machines.Find<TState>() ?? throw new RaftRequestException(
         RequestFailure.Rejected, $"{Node.Id} has no state machine with the state {typeof(TState).Name}: add it at every node");
 
-    private async Task ExecuteAtLeaderAsync(OperatorRequest request, CancellationToken cancellationToken)
+    private async Task<OperatorReply> ExecuteAtLeaderAsync(OperatorRequest request, CancellationToken cancellationToken)
     {
         if (request.Node == 0) throw new RaftRequestException(RejectionCause.InvalidValue, "The id is 0: ids of nodes start at 1");
 
@@ -238,6 +258,7 @@ public sealed class RaftOperations
         }
 
         reply.ThrowIfFailed();
+        return reply;
     }
 
     private static bool HasProgressed(NodeState before, NodeState after) =>

@@ -36,6 +36,7 @@ internal static class ReplayTranscript
         Input.ChangeMembership(var request, var change) => $"{self}  {request} requests a membership change: {Describe(change)}",
         Input.Bootstrap(var request) => $"{self}  {request} requests a bootstrap",
         Input.TrustStorage(var request) => $"{self}  {request} requests trust in the storage",
+        Input.Erase(var request) => $"{self}  {request} requests an erasure",
         Input.FinishUpgrade(var request) => $"{self}  {request} requests the end of the upgrade",
         Input.UpgradeTried dryRun =>
             $"{self}  the dry run of the upgrade at {dryRun.Index} {(dryRun.Problem.IsSome ? "fails" : "succeeds")}",

@@ -2,12 +2,15 @@ using System.CommandLine;
 
 namespace RxRaft.Tool;
 
-/// <summary>The commands that write and check backup files.</summary>
+/// <summary>The command that writes backups, and what those that read them share.</summary>
 internal static class BackupCommands
 {
     public static Command CreateBackup()
     {
-        var file = new Argument<string>("file") { Description = "The file to create. It appears only when it is complete and checked." };
+        var file = new Argument<string>("file")
+        {
+            Description = "The file to create. It appears only when it is complete and checked. With --keep or --follow, a directory.",
+        };
         var data = CommandExtensions.CreateDataOption();
         var stale = new Option<bool>("--stale") { Description = "Do not require a leader: use the node with the latest log." };
         var force = new Option<bool>("--force") { Description = "Replace an existing file." };
@@ -17,11 +20,30 @@ internal static class BackupCommands
             Description = "Treat the argument as a directory, name the backup by its date, and keep this many of this cluster there.",
             CustomParser = CommandExtensions.ParseNumber,
         };
-        return new Command("backup", "Save the state of the cluster in one file.") { file, stale, force, keep, data }
-            .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+        var follow = new Option<bool>("--follow") { Description = "Keep running, and save each committed entry within about a second." };
+        var days = new Option<ulong?>("--keep-days")
+        {
+            HelpName = "days",
+            Description = $"With --follow: for how long each point can be restored. Default: {ContinuousBackup.DefaultDays}.",
+            CustomParser = CommandExtensions.ParseNumber,
+        };
+        return new Command("backup", "Save the state of the cluster in one file, or continuously in a directory.")
+        {
+            file, stale, force, keep, data, follow, days,
+        }.WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
-                var series = input.GetValue(keep) is { } count ? new BackupSeries(input.GetRequiredValue(file), count) : null;
-                var path = series?.CreatePath(DateTime.UtcNow) ?? input.GetRequiredValue(file);
+                Option[] unusable = input.GetValue(follow) ? [stale, force, keep, data] : [days];
+                if (Array.Find(unusable, option => input.GetResult(option) is { Implicit: false }) is { } wrong)
+                    throw new ToolException(ExitCode.Usage, wrong == days
+                        ? "--keep-days needs --follow. For separate backups, use --keep"
+                        : $"{wrong.Name} does not work with --follow: leave it out{(wrong == keep ? ", or use --keep-days" : "")}");
+
+                var target = input.GetRequiredValue(file);
+                if (input.GetValue(follow))
+                    return await FollowCommand.RunAsync(input, target, input.GetValue(days), output, cancellationToken);
+
+                var series = input.GetValue(keep) is { } count ? new BackupSeries(target, count) : null;
+                var path = series?.CreatePath(DateTime.UtcNow) ?? target;
                 RequireDestination(path, input.GetValue(force));
                 var info = input.GetDirectory(data) is { } directory
                     ? await Save(destination => ReadDirectoryAsync(directory, destination, output, cancellationToken))
@@ -30,33 +52,35 @@ internal static class BackupCommands
                 output.Print(info, $"Saved {path}: {Describe(info)}");
                 return ExitCode.Success;
 
-                Task<BackupInfo> Save(Func<Stream, Task> write) => SaveAsync(path, input.GetValue(force), output, write, cancellationToken);
-            });
-    }
-
-    public static Command CreateVerify()
-    {
-        var file = new Argument<string>("file") { Description = "A backup." };
-        return new Command("verify", "Check the length and the checksum of a backup.") { file }
-            .WithAction((input, output, cancellationToken) =>
-            {
-                var path = RequireFile(input.GetRequiredValue(file));
-                var info = BackupFile.Verify(path, output.TrackBytes("Checking", new FileInfo(path).Length), cancellationToken);
-                output.Print(info, $"{path} is intact: {Describe(info)}");
-                return ExitCode.Success;
+                Task<BackupInfo> Save(Func<Stream, Task> write) =>
+                    BackupSaver.SaveAsync(path, write, _ => path, input.GetValue(force), output.TrackBytes("Checking"), cancellationToken);
             });
     }
 
     /// <summary>Keeps a mistyped name from looking like a damaged backup.</summary>
-    public static string RequireFile(string path)
+    /// <returns>The path of a file, or of a directory with a continuous backup.</returns>
+    public static string RequireBackup(string path)
     {
-        if (File.Exists(path)) return path;
+        var isDirectory = Directory.Exists(path);
+        if (isDirectory ? BackupDirectory.ListChains(path) is not [] : File.Exists(path)) return path;
 
-        var others = string.Join(", ", BackupSeries.List(GetFolder(path)).Take(5).Select(Path.GetFileName));
-        throw new ToolException(ExitCode.Usage, $"There is no file '{path}': name a backup{(others == "" ? "" : $", such as {others}")}");
+        var others = string.Join(", ", BackupSeries.List(isDirectory ? path : GetFolder(path)).Take(5).Select(Path.GetFileName));
+        var problem = isDirectory ? $"The directory '{path}' has no base of a continuous backup" : $"There is no file '{path}'";
+        throw new ToolException(ExitCode.Usage, $"{problem}: name a backup{(others == "" ? "" : $", such as {others}")}");
     }
 
-    private static string Describe(BackupInfo info) =>
+    /// <summary>Returns a receiver for the number of bytes of a backup that have been read. It also ends the work at Ctrl+C.</summary>
+    public static Action<long> TrackReading(Output output, CancellationToken cancellationToken)
+    {
+        var progress = output.TrackBytes("Reading");
+        return bytes =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            progress.Report(bytes);
+        };
+    }
+
+    public static string Describe(BackupInfo info) =>
         $"cluster {info.Cluster} up to entry {info.LastIndex}, {Output.FormatBytes(info.FileBytes)}, "
         + $"from S{info.Node} at {info.CreatedAt:u}"
         + (info.MayBeStale ? ". It lacks any writes that had not reached this node." : ".");
@@ -91,7 +115,8 @@ internal static class BackupCommands
             try
             {
                 var url = sources[i].Url;
-                var info = await save(destination => DownloadAsync(client, url, allowStale, destination, output, cancellationToken));
+                var info = await save(destination => BackupDownload.RunAsync(
+                    client, url, allowStale, destination, total => output.TrackBytes("Downloading", total), cancellationToken));
                 if (sources[i].Status is { } source) WarnAboutSource(info, source, nodes, output);
                 return info;
             }
@@ -114,60 +139,5 @@ internal static class BackupCommands
         if (reports.MaxBy(node => (node.LastTerm, node.LastIndex)) is { } latest
             && (latest.LastTerm, latest.LastIndex).CompareTo((info.LastTerm, info.LastIndex)) > 0)
             output.Warn($"S{latest.Id} has a later log, up to entry {latest.LastIndex}: take the backup from its address or its directory");
-    }
-
-    /// <summary>Writes beside the file and renames, so that a failure never leaves half a backup, or destroys the previous one.</summary>
-    private static async Task<BackupInfo> SaveAsync(
-        string path, bool mayReplace, Output output, Func<Stream, Task> write, CancellationToken cancellationToken)
-    {
-        var unfinished = $"{path}.{Guid.NewGuid():N}.part";
-        try
-        {
-            await using (var file = OwnerOnly.OpenFile(unfinished, FileMode.CreateNew, FileAccess.Write, FileShare.Read))
-            {
-                await write(file);
-                if (OperatingSystem.IsWindows()) file.Flush(flushToDisk: true); else Libc.Sync(file.SafeFileHandle, path);
-            }
-
-            var info = BackupFile.Verify(unfinished, output.TrackBytes("Checking"), cancellationToken);
-            FileSharing.RetryChange(() => File.Move(unfinished, path, mayReplace));
-            DirectorySync.Flush(GetFolder(path)!);
-            return info;
-        }
-        finally
-        {
-            FileSharing.RetryChange(() => File.Delete(unfinished));
-        }
-    }
-
-    private static async Task DownloadAsync(
-        ClusterClient client, Uri url, bool allowStale, Stream destination, Output output, CancellationToken cancellationToken)
-    {
-        using var response = await client.DownloadAsync(url, allowStale ? "backup?stale=true" : "backup", cancellationToken);
-        await using var source = await response.Content.ReadAsStreamAsync(cancellationToken);
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var progress = output.TrackBytes("Downloading", response.Content.Headers.ContentLength);
-        var buffer = new byte[1 << 20];
-        while (await ReadAsync() is > 0 and var count)
-        {
-            await destination.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
-            progress.Report(destination.Position);
-        }
-
-        async Task<int> ReadAsync()
-        {
-            try
-            {
-                silence.CancelAfter(client.MaxWait);
-                return await source.ReadAsync(buffer, silence.Token);
-            }
-            catch (Exception failure) when (failure is IOException || (failure is OperationCanceledException && !IsInterrupted()))
-            {
-                throw new ToolException(ExitCode.Unavailable,
-                    $"The download stopped after {Output.FormatBytes(destination.Position)}: see the log of {url.Authority}");
-            }
-        }
-
-        bool IsInterrupted() => cancellationToken.IsCancellationRequested;
     }
 }

@@ -139,7 +139,7 @@ internal static class ChangeCommands
     }
 
     /// <summary>Shows how long a change has been running, until it ends.</summary>
-    public static async Task<ClusterStatus> ShowWaitAsync(Task<ClusterStatus> change, string work, Output output)
+    public static async Task<T> ShowWaitAsync<T>(Task<T> change, string work, Output output)
     {
         var elapsed = Stopwatch.StartNew();
         while (await IsRunningAsync(change)) output.ShowProgress($"{work} for {elapsed.Elapsed.TotalSeconds:0} s");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using static RxRaft.Tool.CommandExtensions;
 
 namespace RxRaft.Tool;
@@ -8,7 +9,12 @@ internal static class RecoveryCommands
 {
     public static Command CreateRestore()
     {
-        var file = new Argument<string>("file") { Description = "A backup." };
+        var file = new Argument<string>("file") { Description = "A backup file, or the directory of a continuous backup." };
+        var to = new Option<string>("--to")
+        {
+            HelpName = "index|time",
+            Description = "The last entry to restore, or a time such as 2027-01-10T14:00:00Z. Default: all entries.",
+        };
         var data = CreateDataOption("The empty data directory of one node.", isRequired: true);
         var node = new Option<string>("--node") { HelpName = "id", Description = "The id of that node.", Required = true };
         var cluster = new Option<string>("--cluster") { HelpName = "name", Description = "A new name. Default: as in the backup." };
@@ -16,19 +22,20 @@ internal static class RecoveryCommands
         var noProbe = new Option<bool>("--no-probe") { Description = "Restore although something answers at the address of a node." };
         return new Command("restore", "Create a new cluster from a backup. Stop all nodes first, and run it for ONE node only.")
         {
-            file, data, node, cluster, addresses, noProbe,
+            file, to, data, node, cluster, addresses, noProbe,
         }.WithAction(async (input, output, cancellationToken) =>
         {
-            var path = BackupCommands.RequireFile(input.GetRequiredValue(file));
+            var path = BackupCommands.RequireBackup(input.GetRequiredValue(file));
             var options = new RestoreOptions
             {
+                To = ParsePoint(input.GetValue(to)),
                 Cluster = input.GetValue(cluster) is { } name ? new ClusterName(name) : null,
                 Addresses = ParseAddresses(input.GetValue(addresses)),
                 SkipsProbe = input.GetValue(noProbe),
             };
             var report = await DataDirectory.RestoreAsync(
                 path, input.GetRequiredValue(data), ParseId(input.GetRequiredValue(node)), options,
-                output.TrackBytes("Restoring", new FileInfo(path).Length), cancellationToken);
+                output.TrackBytes("Restoring", File.Exists(path) ? new FileInfo(path).Length : null), cancellationToken);
             return Print(report, isDryRun: false, output);
         });
     }
@@ -67,6 +74,22 @@ internal static class RecoveryCommands
                 directories[0], options with { SurvivorDirectories = directories[1..] }, progress, cancellationToken);
             return Print(report, options.DryRun, output);
         });
+    }
+
+    private static BackupPoint ParsePoint(string? argument)
+    {
+        if (argument?.Trim() is not { } text) return new BackupPoint.Latest();
+        if (ulong.TryParse(text.TrimStart('#'), NumberStyles.None, provider: null, out var index))
+            return new BackupPoint.AtIndex(new(index));
+
+        // The order of day and month, and the zone of the machine, differ between an operator's laptop and a container.
+        var hasDate = text.Length > 10 && DateOnly.TryParseExact(text[..10], "yyyy-MM-dd", out _);
+        if (!hasDate || !DateTime.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out var time))
+            throw new ToolException(ExitCode.Usage, $"--to is '{text}': write the index of an entry, or a time like 2027-01-10T14:00:00Z");
+
+        return time.Kind == DateTimeKind.Unspecified
+            ? throw new ToolException(ExitCode.Usage, $"--to is '{text}', which has no zone: add Z for UTC, or an offset such as +01:00")
+            : new BackupPoint.AtTime(DateTimeOffset.Parse(text, CultureInfo.InvariantCulture));
     }
 
     private static Option<string[]> CreateAddressOption(string description) =>

@@ -92,6 +92,9 @@ public sealed class Journal : IDisposable
     /// <summary>The number of steps that were not recorded because too many inputs were waiting.</summary>
     public long DroppedStepCount => Interlocked.Read(ref droppedStepCount);
 
+    /// <inheritdoc cref="JournalWriter.ErasedIndex"/>
+    internal LogIndex ErasedIndex => writer.ErasedIndex;
+
     /// <summary>Whether inputs are waiting to be written.</summary>
     internal bool HasQueuedInputs => Interlocked.Read(ref queuedWeight) > 0;
 

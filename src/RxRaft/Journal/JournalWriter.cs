@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
+using System.Threading;
 
 namespace RxRaft.Recording;
 
@@ -9,6 +10,7 @@ namespace RxRaft.Recording;
 /// <param name="reportProblem">Called with a message when something is not recorded, or an old file stays.</param>
 internal sealed class JournalWriter(IFileSystem files, JournalOptions options, Action<string> reportProblem) : IDisposable
 {
+    private const string MarkerPrefix = "erased-";
     private const int MaxFlushBytes = 256 << 10;
     private const int MaxDigestEntries = 1_024;             // covered log entries; a digest at the end of a file covers all
 
@@ -30,6 +32,11 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     private ulong bufferedSteps;
     private MonotonicTime lastDigestTime;
     private bool hasFailed;                                 // nothing is written until the next start of a node
+    private LogIndex erasure;                               // the latest one for which the files were deleted
+    private ulong erasedIndex;
+
+    /// <summary>The latest erasure of which no file has anything left; zero if there is none. May be read on any thread.</summary>
+    public LogIndex ErasedIndex => new(Volatile.Read(ref erasedIndex));
 
     /// <summary>Writes all items and passes them to the operating system.</summary>
     public void Write(IReadOnlyList<JournalItem> items)
@@ -46,6 +53,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
         try
         {
             if (next is { } item) ProcessItem(item);
+            if (next?.State is { } latest && latest.Snapshot.ErasureIndex != erasure) Erase(latest);
             if (!hasFailed && (next is null || buffer.Length >= flushBytes)) Flush();
         }
         catch (Exception exception)
@@ -78,6 +86,29 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
                 state = null;
                 break;
         }
+    }
+
+    /// <summary>Deletes all files, and begins again with a state. A marker keeps a restart from deleting the later files too.</summary>
+    private void Erase(NodeState current)
+    {
+        erasure = current.Snapshot.ErasureIndex;
+        var names = files.GetFileNames();
+        var marker = TextFormat.Invariant($"{MarkerPrefix}{current.Snapshot.Configuration.Metadata.Identity}-{erasure.Value}");
+        if (erasure > LogIndex.Zero && !names.Contains(marker))
+        {
+            CloseFile();
+            buffer.Clear();
+            previousFiles = [];
+            foreach (var name in names.Filter(IsOwnFile)) files.Delete(name);
+            files.SyncDirectory();
+            files.Create(marker).Dispose();
+            if (state is not null) StartFile(current, isRunStart: stepNumber == 0, droppedSteps: 0);
+        }
+
+        Volatile.Write(ref erasedIndex, erasure.Value);
+
+        static bool IsOwnFile(string name) =>
+            JournalRecordFormat.ParseFileNumber(name).IsSome || name.StartsWith(MarkerPrefix, StringComparison.Ordinal);
     }
 
     private void WriteStep(Input input, NodeState? stateAfter)

@@ -65,7 +65,8 @@ public static class NodeBackups
         }
     }
 
-    private static Task<bool> ReadAsync(RaftNode node, CancellationToken cancellationToken) =>
+    /// <summary>Makes a linearizable read.</summary>
+    internal static Task<bool> ReadAsync(RaftNode node, CancellationToken cancellationToken) =>
         node.Runtime.Clients.Repeat(deadline => node.TryReadAsync(cancellationToken, deadline), cancellationToken);
 
     private static RaftRequestException CreateRejection(RejectionCause cause, string reason) =>

@@ -28,6 +28,9 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
 
     public KeyRoom KeyRoom { get; } = new(runtime.Options.Protocol.Limits.KeyRoomBytes);
 
+    /// <summary>No change feed has anything from before this index.</summary>
+    public LogIndex ErasedIndex => byName.Values.Select(machine => machine.ErasedIndex).DefaultIfEmpty(new(ulong.MaxValue)).Min();
+
     /// <summary>Starts a node with the state machines in its options.</summary>
     /// <exception cref="ArgumentException">An option or a state machine is wrong.</exception>
     public static NodeStateMachines Start(RaftNodeOptions options)
@@ -80,7 +83,10 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IStateMachineVisi
     private void Run()
     {
         var threads = runtime.Threads;
-        var replica = new Replica(runtime.Clients.Pending, [.. replicas]);
+        var crashes = runtime.Options.Time.HasThreads ? new CrashGuard(runtime.View.State, runtime.Options.Storage) : null;
+        if (crashes?.Report is { } report) runtime.Options.Host?.LogUnappliedCommand?.Invoke(report);
+
+        var replica = new Replica(runtime.Clients.Pending, [.. replicas]) { Crashes = crashes };
         var dryRuns = new UpgradeDryRuns(threads.LeaderWork, threads.Timers, runtime.Report);
         var surveyor = new StateSurveyor(replica, threads.StateMachine, threads.Snapshots, runtime.Report, Checks.ChecksReplay);
         var worker = new StateMachineWorker(

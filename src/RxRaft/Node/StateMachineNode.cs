@@ -33,6 +33,9 @@ internal abstract class StateMachineNode(NodeRuntime runtime, string machineName
     /// <summary>Renews the leases of this state machine; null if it has none.</summary>
     public ILeaseRenewer? LeaseRenewer { get; set; }
 
+    /// <inheritdoc cref="FeedWindow{TState}.ErasedIndex"/>
+    public abstract LogIndex ErasedIndex { get; }
+
     /// <inheritdoc cref="LocalNodeView.DescribeDelay"/>
     public string DescribeDelay() => runtime.View.DescribeDelay();
 
@@ -89,6 +92,8 @@ internal sealed class StateMachineNode<TState> : StateMachineNode
     public LiveQueries<TState> LiveQueries { get; }
 
     public NodeFeed<TState> Feed { get; }
+
+    public override LogIndex ErasedIndex => Feed.Window.ErasedIndex;
 
     /// <summary>The state after the entry applied last; the initial state at index 0.</summary>
     public (LogIndex Index, TState State) LatestState

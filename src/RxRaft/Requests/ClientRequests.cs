@@ -89,8 +89,9 @@ internal sealed class ClientRequests : IRequestChannel
 
     /// <summary>Submits one attempt to open a session, and waits for its outcome.</summary>
     /// <param name="machineName">The state machine that the session is for.</param>
+    /// <param name="client">Names a remote client; null for the process of this node.</param>
     public async Task<RequestOutcome<SessionId>> OpenSession(
-        string machineName, bool isOrdered, Deadline deadline, CancellationToken cancellationToken)
+        string machineName, bool isOrdered, string? client, Deadline deadline, CancellationToken cancellationToken)
     {
         // Only a node that is current can tell that a state machine is not active.
         if (node.State.CommittedMetadata.FindMachineNumber(machineName).IsNone
@@ -107,6 +108,7 @@ internal sealed class ClientRequests : IRequestChannel
         {
             IsOrdered = isOrdered,
             Lifetime = settings.SessionLifetime,
+            Proposer = node.State.CommittedMetadata.LibraryLevel < LibraryLevels.Proposers ? "" : client ?? $"{node.State.Self}",
         };
         return await Propose<SessionId>(payload, deadline, cancellationToken).ContinueInline();
     }

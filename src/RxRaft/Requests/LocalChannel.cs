@@ -40,7 +40,7 @@ internal sealed class LocalChannel<TState>(
 
     public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, Deadline deadline, CancellationToken cancellationToken)
     {
-        var outcome = await requests.OpenSession(machineName, isOrdered, deadline, cancellationToken).ContinueInline();
+        var outcome = await requests.OpenSession(machineName, isOrdered, client: null, deadline, cancellationToken).ContinueInline();
         return outcome.Map(id => new ClientSession(id, node.State.Options.SessionLifetime, CoarseTime));
     }
 

@@ -22,6 +22,9 @@ internal sealed class OperatorRequests(
     public Task<RequestOutcome> TryFinishUpgrade(CancellationToken cancellationToken = default) =>
         Submit(request => new Input.FinishUpgrade(request), cancellationToken);
 
+    public Task<RequestOutcome> TryErase(CancellationToken cancellationToken = default) =>
+        Submit(request => new Input.Erase(request), cancellationToken);
+
     public Task<RequestOutcome> TryAdmitCommands(TimeSpan duration, CancellationToken cancellationToken = default) =>
         Submit(request => new Input.AdmitCommands(request, duration), cancellationToken);
 

@@ -49,10 +49,11 @@ internal sealed class CommandHandler<TState>(StateMachineNode<TState> node, Serv
         return Task.CompletedTask;
     }
 
-    public async Task<Func<Reply>> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
+    public async Task<Func<Reply>> OpenSessionAsync(bool isOrdered, RequestScope scope, CancellationToken cancellationToken)
     {
-        var outcome = await machine.Requests.OpenSession(node.MachineName, isOrdered, machine.Requests.CreateDeadline(), cancellationToken)
-            .ContinueInline();
+        var client = scope.Access.Name is { } name ? $"client:{name}" : "client";
+        var deadline = machine.Requests.CreateDeadline();
+        var outcome = await machine.Requests.OpenSession(node.MachineName, isOrdered, client, deadline, cancellationToken).ContinueInline();
         var lifetime = (uint)node.State.Options.SessionLifetime.TotalMilliseconds;
         return () => outcome is RequestOutcome<SessionId>.Applied(var id)
             ? new() { Session = new() { ClusterIdentity = machine.ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } }

@@ -74,7 +74,7 @@ internal sealed class RequestHandler<TState> : IRequestHandler
         {
             Request.KindOneofCase.Ping => Task.FromResult(GetStatus),
             _ when machine.FindTooOld(scope.Client) is { } tooOld => Task.FromResult(tooOld.ToReply),
-            Request.KindOneofCase.OpenSession => commands.OpenSessionAsync(request.OpenSession.IsOrdered, cancellationToken),
+            Request.KindOneofCase.OpenSession => commands.OpenSessionAsync(request.OpenSession.IsOrdered, scope, cancellationToken),
             Request.KindOneofCase.ClaimStream => commands.ClaimStreamAsync(request.ClaimStream, cancellationToken),
             Request.KindOneofCase.ReadStale => Task.FromResult(queries.ReadStale(request.ReadStale, scope.Client)),
             Request.KindOneofCase.Renew => RenewAsync(request.Renew, scope.Access, cancellationToken),

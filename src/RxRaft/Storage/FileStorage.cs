@@ -81,6 +81,9 @@ public sealed class FileStorage : IStorage, IDisposable
     /// <summary>The cluster to which the storage belonged when it was opened; none if it had not joined one.</summary>
     internal ClusterIdentity RecoveredIdentity { get; }
 
+    /// <inheritdoc cref="ErasureMonitor.ErasedIndex"/>
+    internal LogIndex ErasedIndex => engine.Erasure.ErasedIndex;
+
     /// <summary>Opens the storage of a node. Creates it if the directory is empty or does not exist.</summary>
     /// <param name="directory">The directory of this node. It must not contain other files.</param>
     /// <param name="cluster">The cluster of the node. It must be the same at each start.</param>

@@ -47,6 +47,8 @@ internal sealed class StorageEngine : IDisposable
         SpaceMonitor = new DiskSpaceMonitor(files, logWriter, segmentAllocator, snapshotStore, options.ReservedBytes);
         SpaceMonitor.Measure();
         segmentAllocator.OnPrepared = SpaceMonitor.Measure;
+        Erasure = new(files, obsoleteFiles, snapshotStore, this.runInBackground);
+        if (logWriter.ErasureIndex > LogIndex.Zero) RemoveObsoleteSegments();       // a crash may have interrupted the erasure
     }
 
     /// <summary>Called in the background with a message about a file that cannot be deleted.</summary>
@@ -57,6 +59,9 @@ internal sealed class StorageEngine : IDisposable
 
     /// <summary>Checks the files, and reports damage.</summary>
     public DamageMonitor DamageMonitor { get; }
+
+    /// <summary>Reports which erasure has left nothing in the files.</summary>
+    public ErasureMonitor Erasure { get; }
 
     /// <summary>The name of the directory in messages.</summary>
     public string Directory => files.Directory;
@@ -153,6 +158,7 @@ internal sealed class StorageEngine : IDisposable
     public void PollDiskSpace() => runInBackground(() =>
     {
         obsoleteFiles.Retry();
+        Erasure.Check();
         segmentAllocator.TrimSpares(obsoleteFiles);
         SpaceMonitor.Poll();
     });
@@ -175,7 +181,8 @@ internal sealed class StorageEngine : IDisposable
         }
 
         var file = change.Snapshot.IsNone ? None : change.Snapshot.Map(snapshotStore.FindFile);
-        logWriter.Add(change, file);
+        var erases = change.Snapshot.Case is Snapshot snapshot && snapshot.ErasureIndex > logWriter.ErasureIndex;
+        logWriter.Add(change, file, startsSegment: erases && segmentAllocator.TryPrepareBlank(obsoleteFiles));
         return file;
     }
 
@@ -192,10 +199,22 @@ internal sealed class StorageEngine : IDisposable
         if (newSnapshot.Case is SnapshotFile snapshot)
         {
             snapshotStore.SetCurrent(snapshot);
-            foreach (var segment in logWriter.TakeObsoleteSegments()) segmentAllocator.RecycleOrDelete(segment, obsoleteFiles);
+            RemoveObsoleteSegments();
         }
 
         while (completedCount < end) workItems[completedCount++].Complete(readState);
+    }
+
+    private void RemoveObsoleteSegments()
+    {
+        var mayRecycle = !logWriter.HasErasedEntries;
+        foreach (var segment in logWriter.TakeObsoleteSegments())
+        {
+            if (mayRecycle) segmentAllocator.RecycleOrDelete(segment, obsoleteFiles);
+            else runInBackground(() => obsoleteFiles.Delete(StorageFileNames.ForSegment(segment)));
+        }
+
+        if (!logWriter.HasErasedEntries) Erasure.OnDeletionsQueued(logWriter.ErasureIndex);
     }
 
     private void RunAndRecordFailure(Action work)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -23,8 +22,7 @@ internal static class StoredText
     public static string Escape(string text) => JsonValue.Create(text).ToJsonString(Readable)[1..^1];
 
     /// <summary>Returns a time in UTC, such as <c>2027-01-05T09:30:00.250Z</c>.</summary>
-    public static string FormatTime(long utcTicks) =>
-        new DateTime(utcTicks).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    public static string FormatTime(long utcTicks) => BackupTimes.Format(new(utcTicks, TimeSpan.Zero));
 
     /// <summary>Returns a command or result without the stored name that <see cref="StoredNameSerializer{TState, T}"/> adds.</summary>
     public static ReadOnlyMemory<byte> GetContent(ReadOnlyMemory<byte> bytes)

@@ -57,6 +57,7 @@ internal static class Samples
         new Input.Propose(Seq1(Proposal(1))) { At = node.Now },
         new Input.Bootstrap(Request(5)) { At = node.Now },
         new Input.TrustStorage(Request(5)) { At = node.Now },
+        new Input.Erase(Request(5)) { At = node.Now },
         new Input.FinishUpgrade(Request(5)) { At = node.Now },
         new Input.UpgradeTried(node.LastApplied, TimeSpan.Zero, "it throws") { At = node.Now },
         new Input.StateMachineRequested(StateMachineLevel.Main) { At = node.Now },

@@ -48,6 +48,7 @@ internal static class GeneratedInputs
         Gen.ULong[1, 9].Select(peer => (Input)new Input.ForeignPeerFound(new(peer))),
         Gen.ULong[1, 9].Array[0, 3].Select(ids => (Input)new Input.ReachabilityChanged(NodeSet.From(ids.Select(id => new NodeId(id))))),
         Gen.Long.Select(ticks => (Input)new Input.WallClockChanged(new(ticks))),
+        GeneratedMessages.Request.Select(request => (Input)new Input.Erase(request)),
         GeneratedMessages.Request.Select(request => (Input)new Input.FinishUpgrade(request)),
         Gen.Bool.Select(fails => (Input)new Input.UpgradeTried(new(7), TimeSpan.FromSeconds(2), fails ? Some("it throws") : None)),
         Gen.OneOf(StateMachineLevel.Main, "locks").Select(name => (Input)new Input.StateMachineRequested(name)),

@@ -20,7 +20,15 @@ internal static class Membership
     public static Transition OnEndPause(NodeState state, RequestId request, ClusterPauses pause) =>
         StartChange(state, request, new MembershipChange.Add(state.Self), pause);
 
-    private static Transition StartChange(NodeState state, RequestId request, MembershipChange requestedChange, ClusterPauses endedPause)
+    /// <summary>Starts a change that keeps the members, and whose configuration marks an erasure.</summary>
+    public static Transition OnErase(NodeState state, RequestId request) =>
+        state.Role is Leader && state.Configuration.Metadata.LibraryLevel < LibraryLevels.Erasure
+            ? state.Reject(request, RejectionCause.UnsupportedFeatureLevel,
+                $"an erasure needs {LibraryLevels.Describe(LibraryLevels.Erasure)}: upgrade all members, and finish the upgrade")
+            : StartChange(state, request, new MembershipChange.Add(state.Self), ClusterPauses.None, erases: true);
+
+    private static Transition StartChange(
+        NodeState state, RequestId request, MembershipChange requestedChange, ClusterPauses endedPause, bool erases = false)
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
 
@@ -34,7 +42,7 @@ internal static class Membership
             return state.Reject(request, RejectionCause.ChangeInProgress,
                 $"a leadership transfer to {transfer.Target} is in progress; repeat the change when it has ended");
 
-        var target = endedPause == ClusterPauses.None ? requestedChange.ApplyTo(current) : current;
+        var target = endedPause == ClusterPauses.None && !erases ? requestedChange.ApplyTo(current) : current;
         if ((FindProblem(target) || MemberAddresses.FindProblem(current.Metadata, requestedChange)).Case is string problem)
             return state.Reject(request, RejectionCause.InvalidRequest, problem);
 
@@ -42,6 +50,7 @@ internal static class Membership
         {
             Address = requestedChange.NamedAddress,
             EndedPause = endedPause,
+            MinErasureIndex = erases ? state.Log.LastIndex.Next : LogIndex.Zero,
         };
         return WithChange(state, leader, change)
             .WithReason(new Reason.MembershipChangeStarted(change.TargetConfiguration))
@@ -78,7 +87,8 @@ internal static class Membership
         if (leaderRequests.Change.Case is not PendingMembershipChange change) return state.ToTransition();
 
         var isCommitted = state.Configuration.Equals(change.TargetConfiguration) && !HasUncommittedConfiguration(state)
-            && !MemberAddresses.IsPending(state.Configuration, change) && !state.Configuration.Metadata.IsPaused(change.EndedPause);
+            && !MemberAddresses.IsPending(state.Configuration, change) && !state.Configuration.Metadata.IsPaused(change.EndedPause)
+            && state.Configuration.Metadata.ErasureIndex >= change.MinErasureIndex;
         return state.Answer(change.Request, isCommitted ? new RequestOutcome.Done() : new RequestOutcome.Unknown());
     }
 
@@ -93,6 +103,8 @@ internal static class Membership
     {
         if (MemberAddresses.IsPending(current, change)) return AppendConfiguration(state, current);
         if (current.Metadata.IsPaused(change.EndedPause)) return RestoredCluster.EndPause(state, change.EndedPause);
+        if (current.Metadata.ErasureIndex < change.MinErasureIndex)
+            return AppendConfiguration(state, current, current.Metadata with { ErasureIndex = state.Log.LastIndex.Next });
         if (current.Equals(change.TargetConfiguration)) return EndChange(state, leader, change, new RequestOutcome.Done());
         if (change.RollbackCause.Case is NodeIds missing)
             return EndChange(state, leader, change, new RequestOutcome.Rejected(RejectionCause.NoQuorum,

@@ -57,14 +57,14 @@ internal static class Compaction
         && ReachesLimitAfter(state, state.Log.Base.Index)       // a quick check first: the next line adds up thousands of entries
         && ReachesLimitAfter(state, state.Snapshot.LastIncluded.Index);
 
-    /// <summary>Starts a snapshot that is due after a failure or a new feature level, and limits the duration of a running one.</summary>
+    /// <summary>Starts a snapshot that is due after a failure, an upgrade or an erasure, and limits the duration of one that runs.</summary>
     /// <remarks>
     /// Such a snapshot must not wait for applied entries: an idle node, or one with a full disk, gets none. It needs no deadline of its
     /// own, because every node takes a step at least once in an election timeout.
     /// </remarks>
     public static Transition AfterStep(NodeState state, NodeState before)
     {
-        var mayBeOverdue = before.Compaction.Retry.IsSome || IsAboveSnapshotLevel(before, before.Configuration);
+        var mayBeOverdue = before.Compaction.Retry.IsSome || RequiresSnapshot(before, before.Configuration);
         return mayBeOverdue ? TakeSnapshotIfDue(state).Then(LimitDuration) : LimitDuration(state);
     }
 
@@ -116,7 +116,8 @@ internal static class Compaction
         if (IsAboveSnapshotLevel(state, snapshot.Configuration))
             lastRemoved = LogIndex.Max(lastRemoved, state.Log.FindFirstIndexAt(snapshot.Configuration.Metadata.UpgradeCount));
 
-        var newBase = CatchUp.LimitCompaction(state, lastRemoved);
+        // Erased entries are not kept for any follower.
+        var newBase = LogIndex.Max(CatchUp.LimitCompaction(state, lastRemoved), snapshot.ErasureIndex);
         var log = state.Log.WithSnapshot(snapshot, state.Log.PositionAt(newBase));
         var droppedEntries = newBase.Value - state.Log.Base.Index.Value;
 
@@ -126,7 +127,7 @@ internal static class Compaction
             .Then(SnapshotInstallation.OnLogCompacted);
     }
 
-    /// <summary>Starts a snapshot if the policy or a new feature level requires one, or if it is time to retry a failed one.</summary>
+    /// <summary>Starts a snapshot if the policy, an upgrade or an erasure requires one, or if it is time to retry a failed one.</summary>
     public static Transition TakeSnapshotIfDue(NodeState state)
     {
         var compaction = state.Compaction;
@@ -134,16 +135,15 @@ internal static class Compaction
 
         if (state.LastApplied <= state.Snapshot.LastIncluded.Index) return state.ToTransition();
 
-        // A later program may drop the old level, and must then find nothing of it that it needs to read.
-        var isNewLevel = IsAboveSnapshotLevel(state, state.Log.ConfigurationAt(state.LastApplied));
+        var isRequired = RequiresSnapshot(state, state.Log.ConfigurationAt(state.LastApplied));
         var isDue = compaction.Retry.IsSome
             ? !IsBackingOff(state, isUrgent: SpaceShortage.IsLogFull(state))
-            : SnapshotSchedule.IsDue(state) || state.Space.NeedsSnapshot || isNewLevel;
+            : SnapshotSchedule.IsDue(state) || state.Space.NeedsSnapshot || isRequired;
         if (!isDue || CatchUp.KeepsSnapshot(state) || state.HasAlarm(AlarmKind.ApplyStopped)) return state.ToTransition();
 
         // A newer snapshot makes a running installation start again. So wait also for a follower that is slow or has not
         // answered yet, but only until four times the usual amount has been applied, or 64 MiB if the usual amount is below that.
-        if (IsSendingSnapshot(state) && !SnapshotSchedule.IsDue(state, multiple: 4) && !state.Space.IsShort && !isNewLevel)
+        if (IsSendingSnapshot(state) && !SnapshotSchedule.IsDue(state, multiple: 4) && !state.Space.IsShort && !isRequired)
             return state.ToTransition();
 
         // A snapshot must contain the configuration. A new member has none before it receives the entry that adds it.
@@ -193,6 +193,10 @@ internal static class Compaction
                 $"Snapshots.MaxVerifiedBytes is {limit}, but a snapshot has {size} bytes: larger states are not verified")))
             : state.ToTransition();
     }
+
+    /// <remarks>A later program may drop the old level, and must then find nothing of it that it needs to read.</remarks>
+    private static bool RequiresSnapshot(NodeState state, ClusterConfiguration configuration) =>
+        IsAboveSnapshotLevel(state, configuration) || configuration.Metadata.ErasureIndex > state.Snapshot.ErasureIndex;
 
     private static bool IsAboveSnapshotLevel(NodeState state, ClusterConfiguration configuration) =>
         configuration.Metadata.UpgradeCount > state.Snapshot.Configuration.Metadata.UpgradeCount;

@@ -97,6 +97,14 @@ internal sealed class IndexedKeyQueue(TimeSpan lifetime, int featureLevel, bool 
         return key;
     }
 
+    /// <remarks>It copies the chunks, because a snapshot may be reading them.</remarks>
+    public void EraseResults()
+    {
+        for (var i = 0; i < chunks.Count; i++) chunks[i] = System.Array.ConvertAll(chunks[i], Erase);
+
+        KeyedResult Erase(KeyedResult key) => key with { Outcome = new(StoredOutcomeFormat.Erase(key.Outcome.Expand(featureLevel))) };
+    }
+
     private ref KeyedResult GetKey(long number) =>
         ref chunks[(int)(number / ChunkLength - first / ChunkLength)][number % ChunkLength];
 

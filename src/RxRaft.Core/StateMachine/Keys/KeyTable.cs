@@ -88,6 +88,8 @@ internal sealed class KeyTable(KeyedResults start)
         AddedCount++;
     }
 
+    public void EraseResults() => queues.ForEach(queue => queue.EraseResults());
+
     /// <summary>Records when the operation of a new key began. Call it before the key is added.</summary>
     public void AddStart(IdempotencyKey key, TimeSpan now, long wallClock)
     {

@@ -128,6 +128,15 @@ internal static partial class LogMessages
     [LoggerMessage(18, LogLevel.Warning, "{Node} has a problem with its journal: {Error}")]
     public static partial void JournalIncomplete(this ILogger logger, NodeId node, string error);
 
+    [LoggerMessage(22, LogLevel.Information, "{Report}")]
+    public static partial void CommandNotApplied(this ILogger logger, string report);
+
+    [LoggerMessage(23, LogLevel.Information, "Continuous backup in {Directory}: {Progress}")]
+    public static partial void BackupProgressed(this ILogger logger, string directory, string progress);
+
+    [LoggerMessage(24, LogLevel.Warning, "Continuous backup in {Directory}: {Problem}")]
+    public static partial void BackupDisturbed(this ILogger logger, string directory, string problem);
+
     [LoggerMessage(86, LogLevel.Warning, "A request from {Address} was refused: {Reason}")]
     public static partial void ClientRefused(this ILogger logger, IPEndPoint address, string reason);
 

@@ -73,6 +73,9 @@ internal sealed class RaftMetrics
         meter.CreateObservableGauge(
             "rxraft.idempotency.oldest_key.age", MeasureOldestKeys, "s",
             "Age of the oldest idempotency key, by rxraft.state_machine. A retry within this time gets the first result");
+        meter.CreateObservableGauge(
+            "rxraft.backup.lag", () => getState() is null ? [] : BackupLag.Measure(), "s",
+            "Age of the last point that a continuous backup has reported to this node as saved. Use the minimum of all nodes");
         if (transport is TcpTransport tcp) AddConnectionMetrics(meter, tcp, getState);
 
         IEnumerable<Measurement<long>> MeasureFeeds() =>
@@ -106,6 +109,8 @@ internal sealed class RaftMetrics
     public bool MeasuresReads => readDuration.Enabled || reads.IsEnabled;
 
     public PeerRoundTrips RoundTrips { get; }
+
+    public BackupLag BackupLag { get; } = new();
 
     public void CountPreVote(string reason) => preVotes.Increment(reason);
 

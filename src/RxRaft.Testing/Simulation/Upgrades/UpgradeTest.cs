@@ -51,7 +51,7 @@ public static class UpgradeTest
     /// commands after it, and compares the state with the digest in the backup. Then migrates the state to the highest feature level.
     /// </summary>
     /// <param name="stateMachine">The new release. Its name selects its data in the backup.</param>
-    /// <param name="backupPath">A file from <c>rxraft backup</c>. It is only read.</param>
+    /// <param name="backupPath">A file from <c>rxraft backup</c>, or the directory of a continuous backup. It is only read.</param>
     /// <returns>The migrated state, and how many of the commands the digest has covered.</returns>
     /// <exception cref="PropertyViolationException">The release is not safe with this data. The message may quote a command.</exception>
     /// <exception cref="ArgumentException">
@@ -68,10 +68,10 @@ public static class UpgradeTest
         stateMachine.RequireValid();
         try
         {
-            using var file = BackupFile.Open(backupPath);
-            return new BackupReplay<TState>(stateMachine, new(file, backupPath, stateMachine.ProtocolName)).Run();
+            using var saved = BackupDirectory.Open(backupPath).OpenAt(new BackupPoint.Latest(), onProgress: _ => { });
+            return new BackupReplay<TState>(stateMachine, saved.Log).Run();
         }
-        catch (InvalidBackupException invalid)
+        catch (RaftException invalid) when (invalid is InvalidBackupException or RecoveryRefusedException)
         {
             throw new ArgumentException(invalid.Message, nameof(backupPath), invalid);
         }

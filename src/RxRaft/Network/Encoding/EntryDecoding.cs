@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace RxRaft.Transport;
 
 /// <summary>Reads what <see cref="EntryEncoding"/> writes. Accepts any bytes, and throws the exception of the reader.</summary>
@@ -116,6 +118,7 @@ internal static class EntryDecoding
         EntryKind.ClaimStream => bytes.ReadMessage(Proto.StreamClaim.Parser, StreamClaimEncoding.FromProto),
         EntryKind.OpenSession => bytes.ReadOpenSession(),
         EntryKind.OpenOrderedSession => bytes.ReadOpenSession() with { IsOrdered = true },
+        EntryKind.Proposer => bytes.ReadSessionWithProposer(),
         EntryKind.Configure => new Payload.Configure(bytes.ReadMessage(Proto.Configuration.Parser, ConfigurationEncoding.FromProto)),
         _ => throw bytes.CreateException($"an entry of kind {(int)kind}, which is unknown here"),
     };
@@ -173,6 +176,15 @@ internal static class EntryDecoding
                 ? new((long)ticks)
                 : throw bytes.CreateException("a session whose lifetime is 0 or above one day"),
         };
+
+    private static Payload.OpenSession ReadSessionWithProposer(this ByteReader bytes)
+    {
+        var proposer = Encoding.UTF8.GetString(bytes.ReadBlock().Span);
+        var kind = (EntryKind)bytes.ReadByte();
+        return kind is EntryKind.OpenSession or EntryKind.OpenOrderedSession
+            ? (Payload.OpenSession)bytes.ReadPayload(kind) with { Proposer = proposer }
+            : throw bytes.CreateException($"a proposer before an entry of kind {(int)kind}");
+    }
 
     private static int ReadMaxSessions(this ByteReader bytes)
     {

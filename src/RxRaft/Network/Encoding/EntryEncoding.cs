@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace RxRaft.Transport;
 
 /// <summary>Writes entries for the log, for messages and for journals. formats.md describes the format.</summary>
@@ -71,6 +73,7 @@ internal static class EntryEncoding
                 buffer.Write(command);
                 break;
             case Payload.OpenSession open:
+                if (open.Proposer != "") buffer.WriteProposer(open.Proposer);
                 buffer.Write(open.IsOrdered ? EntryKind.OpenOrderedSession : EntryKind.OpenSession);
                 buffer.Write(open.Request);
                 buffer.WriteVarint((ulong)open.MaxSessions);
@@ -109,6 +112,12 @@ internal static class EntryEncoding
         buffer.Write(command.Request);
         buffer.WriteVarint(command.FirstUnanswered);
         buffer.WriteBlock(command.Bytes.Span);
+    }
+
+    private static void WriteProposer(this ByteWriter buffer, string name)
+    {
+        buffer.Write(EntryKind.Proposer);
+        buffer.WriteBlock(Encoding.UTF8.GetBytes(name));
     }
 
     private static void WriteNextCommand(this ByteWriter buffer, IdempotencyKey? key, ReadOnlySpan<byte> bytes)

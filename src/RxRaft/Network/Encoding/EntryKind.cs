@@ -34,4 +34,7 @@ internal enum EntryKind : byte
 
     /// <summary>Precedes a command with <see cref="Payload.Command.Fences"/>. From library level 2.</summary>
     Fences = 22,
+
+    /// <summary>Precedes a session with a <see cref="Payload.OpenSession.Proposer"/>. From library level 2.</summary>
+    Proposer = 23,
 }

@@ -58,6 +58,7 @@ internal static class MetadataEncoding
             RestoreIndex  = metadata.RestoreIndex.Value,
             RestoreTerm   = metadata.RestoreTerm.Value,
             IsClone       = metadata.IsClone,
+            ErasureIndex  = metadata.ErasureIndex.Value,
         };
         if (metadata.FeatureLevel != 1) proto.FeatureLevel = metadata.FeatureLevel;
         foreach (var (node, disk) in metadata.Disks) proto.Disks.Add(node.Value, disk.Value);
@@ -82,6 +83,7 @@ internal static class MetadataEncoding
             RestoreIndex   = new(proto.RestoreIndex),
             RestoreTerm    = new(proto.RestoreTerm),
             IsClone        = proto.IsClone,
+            ErasureIndex   = new(proto.ErasureIndex),
             Addresses      = NodeMap.From(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
             AddressChanges = NodeMap.From(proto.AddressChanges.Select(change =>
                 (new NodeId(change.Key), new AddressChange(change.Value.Previous, change.Value.Announced)))),

@@ -24,6 +24,9 @@ internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
     /// <summary>Logs that a filter of the change feed has missed a command. If it is null, that goes to standard error.</summary>
     public Action<string>? LogWrongFilter { get; init; }
 
+    /// <summary>Logs the <see cref="CrashGuard.Report"/>, before the node applies anything.</summary>
+    public Action<string>? LogUnappliedCommand { get; init; }
+
     public WorkTracker Work { get; init; } = WorkTracker.None;
 
     /// <summary>The outboxes for which the application has handlers; null if none needs one.</summary>

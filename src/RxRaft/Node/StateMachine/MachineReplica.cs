@@ -67,6 +67,7 @@ internal sealed class MachineReplica<TState> : IMachineReplica
         }
 
         Memory.OnRunApplied(run, allocatedBefore);
+        if (run.First.Payload is Payload.Configure(var members) && members.Metadata.ErasureIndex == run.First.Index) OnErasure();
         return applier.Stopped;
     }
 
@@ -127,6 +128,12 @@ internal sealed class MachineReplica<TState> : IMachineReplica
 
         publisher.OnAnswering(index);
         results.Answer(run, offset, outcome);
+    }
+
+    private void OnErasure()
+    {
+        Memory.OnKeysRestored(Current);
+        publisher.OnErasure(Current.LastApplied);
     }
 
     private StateCopy<TState> CreateCopy(ReplicatedState<TState> state) =>

@@ -24,6 +24,9 @@ internal sealed class Replica(PendingRequests requests, params IMachineReplica[]
     private int firstWithTimers;
     private bool isDryRunDue, isDryRunUrgent;
 
+    /// <summary>Null in virtual time, where no process ends within a command.</summary>
+    public CrashGuard? Crashes { get; init; }
+
     /// <summary>Whether an entry or a snapshot could not be applied. Only <see cref="Restore"/> ends that.</summary>
     public bool HasStopped => stopped is not null;
 
@@ -43,7 +46,7 @@ internal sealed class Replica(PendingRequests requests, params IMachineReplica[]
         for (var i = 0; i < entries.RunCount && !HasStopped; i++)
         {
             var run = entries.GetRun(i);
-            stopped = ActivateFor(run.First) ?? Dispatch(run);
+            stopped = ActivateFor(run.First) ?? (Crashes?.Watches(run) == true ? DispatchWatched(run, Crashes) : Dispatch(run));
             lastIndex += run.Count;
             if (run.First.Payload is Payload.CheckState) (statesToCheck, isDryRunUrgent) = (Copy(), true);
         }
@@ -113,6 +116,21 @@ internal sealed class Replica(PendingRequests requests, params IMachineReplica[]
     }
 
     private StateUpgrade CaptureUpgrade(IMachineReplica machine) => machine.CaptureUpgrade() with { IsActive = active.Contains(machine) };
+
+    private Input.ApplyStopped? DispatchWatched(EntryRun run, CrashGuard guard)
+    {
+        for (var offset = 0; offset < run.Count; offset++)
+        {
+            var single = run.Slice(offset, 1);
+            if (guard.Begin(single.First) is { } refusal) return refusal;
+
+            var failure = Dispatch(single);
+            guard.End(single.First.Index);
+            if (failure is not null) return failure;
+        }
+
+        return null;
+    }
 
     private Input.ApplyStopped? Dispatch(EntryRun run)
     {

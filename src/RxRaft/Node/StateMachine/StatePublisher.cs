@@ -22,6 +22,8 @@ internal sealed class StatePublisher<TState>(
         states.OnNext((current.LastApplied, current.State));
     }
 
+    public void OnErasure(LogIndex index) => feed?.OnErasure(index);
+
     public void OnAnswering(LogIndex index) => progress.OnStarted(StateMachineActivity.Answering, index);
 
     public void OnSkipped(ReplicatedStateBuilder<TState> current, EntryRun run)

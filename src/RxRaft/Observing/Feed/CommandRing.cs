@@ -23,7 +23,7 @@ internal sealed class CommandRing(int maxCommands, int maxBytes)
     /// <summary>What each command counts in addition to its bytes and to the objects of its result.</summary>
     public static int SlotBytes => Unsafe.SizeOf<Slot>();
 
-    /// <summary>The index of the last command that was removed to make room, or did not fit.</summary>
+    /// <summary>The index of the last command that was removed, or did not fit.</summary>
     public LogIndex LastRemoved { get; private set; }
 
     private int Count => (int)(slots.End - slots.Start);
@@ -49,6 +49,12 @@ internal sealed class CommandRing(int maxCommands, int maxBytes)
 
     /// <summary>Returns the index of the command just before this many latest commands; null if there is none.</summary>
     public LogIndex? FindBefore(int latestCount) => latestCount < Count ? GetSlot(Count - latestCount - 1).Index : null;
+
+    /// <param name="last">Inclusive.</param>
+    public void RemoveUpTo(LogIndex last)
+    {
+        while (Count > 0 && GetSlot(0).Index <= last) RemoveFirst();
+    }
 
     public void Clear()
     {

@@ -23,7 +23,7 @@ internal sealed class FeedWindow<TState>(TState initialState, Limits limits)
     private readonly List<(LogPosition Entry, TState State)> upgrades = [];
 
     private (LogPosition Entry, TState State) latest = (LogPosition.Zero, initialState);
-    private LogIndex restoredAt;
+    private LogIndex restoredAt, erasedAt;
     private long epoch, commandCount;
     private StateStream<(LogIndex Index, TState State)>? states;
 
@@ -44,6 +44,12 @@ internal sealed class FeedWindow<TState>(TState initialState, Limits limits)
     public LogIndex LastDropped
     {
         get { lock (gate) return Floor; }
+    }
+
+    /// <summary>The window has no command, result or state from before this index.</summary>
+    public LogIndex ErasedIndex
+    {
+        get { lock (gate) return LogIndex.Max(restoredAt, erasedAt); }
     }
 
     private LogIndex Floor => LogIndex.Max(restoredAt, commands.LastRemoved);
@@ -81,10 +87,20 @@ internal sealed class FeedWindow<TState>(TState initialState, Limits limits)
             if (applied is not null) commandCount++;
             if (applied is { } command) commands.Add(command, resultSize);
             SetLatest(entry, state);
+            RemoveBelowFloor();
+        }
+    }
 
-            while (termStarts.Count > 1 && termStarts[1].Index <= Floor) termStarts.RemoveAt(0);
-            while (upgrades.Count > 0 && upgrades[0].Entry.Index <= Floor) upgrades.RemoveAt(0);
-            if (latestCopy.Commands.Count > 0 && latestCopy.After.Index < Floor) latestCopy = default;
+    /// <summary>Removes the commands and states before an entry. A subscriber that has got them all continues without a reset.</summary>
+    public void Erase(LogIndex erasure)
+    {
+        lock (gate)
+        {
+            commands.RemoveUpTo(erasure);
+            var lastUpgrade = upgrades.FindLast(upgrade => upgrade.Entry.Index < erasure).Entry.Index;
+            restoredAt = LogIndex.Max(restoredAt, lastUpgrade);
+            erasedAt = erasure;
+            RemoveBelowFloor();
         }
     }
 
@@ -159,6 +175,13 @@ internal sealed class FeedWindow<TState>(TState initialState, Limits limits)
         }
 
         return page with { Commands = CommandRing.Copy.Join(copies) };
+    }
+
+    private void RemoveBelowFloor()
+    {
+        while (termStarts.Count > 1 && termStarts[1].Index <= Floor) termStarts.RemoveAt(0);
+        while (upgrades.Count > 0 && upgrades[0].Entry.Index <= Floor) upgrades.RemoveAt(0);
+        if (latestCopy.Commands.Count > 0 && latestCopy.After.Index < Floor) latestCopy = default;
     }
 
     /// <summary>Sets and publishes the state. Call it within the lock, so that a new stream misses no state.</summary>

@@ -8,7 +8,11 @@ namespace RxRaft;
 /// <summary>The change feed of a node. The thread that applies commands fills it; each subscriber reads it with a cursor.</summary>
 internal sealed class NodeFeed<TState>
 {
+    /// <summary>Subscribers that keep up have read the commands before an erasure after this time, and need no reset.</summary>
+    private static readonly TimeSpan ErasureDelay = TimeSpan.FromSeconds(3);
+
     private readonly LocalNodeView node;
+    private readonly IScheduler timers;
     private readonly Func<bool> isUntrusted;
     private readonly ResultSizes resultSizes;
     private readonly ISerializer<ICommand<TState>> serializer;
@@ -20,7 +24,7 @@ internal sealed class NodeFeed<TState>
         IStateMachine<TState> stateMachine, LocalNodeView node, ClientRequests requests, IScheduler timers, ObserverScheduler observers,
         FilterChecks<TState> filterChecks, Func<bool> isUntrusted)
     {
-        (this.node, this.isUntrusted, FilterChecks) = (node, isUntrusted, filterChecks);
+        (this.node, this.timers, this.isUntrusted, FilterChecks) = (node, timers, isUntrusted, filterChecks);
         resultSizes = new(node.State.Options.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
         serializer = stateMachine.CommandSerializer;
         decoded = new(node.State.Options.Limits.FeedLimit);
@@ -101,6 +105,9 @@ internal sealed class NodeFeed<TState>
         Signal.Raise();
         Advanced?.Invoke();
     }
+
+    /// <summary>Removes all that precedes the entry of an erasure, soon.</summary>
+    public void OnErasure(LogIndex erasure) => timers.Schedule(ErasureDelay, () => Window.Erase(erasure));
 
     public void OnRestored(LogPosition last, TState state)
     {

@@ -44,7 +44,7 @@ internal static class LastDigestFormat
     private static StateDigest? Decode(ReadOnlySpan<byte> area, ulong startId)
     {
         var length = BinaryPrimitives.ReadInt32LittleEndian(area[sizeof(ulong)..]);
-        if (length is <= 0 or > AreaBytes - HeaderBytes) return null;
+        if (length is <= 0 or > AreaBytes - HeaderBytes - ApplyMarker.Length) return null;
 
         var message = area.Slice(HeaderBytes, length);
         var isValid = BinaryPrimitives.ReadUInt64LittleEndian(area) == XxHash3.HashToUInt64(message, (long)startId);

@@ -12,6 +12,7 @@ internal sealed class LogBuilder
     private readonly List<LogEntry> entries = [];           // consecutive, starting after indexBeforeEntries
     private LogIndex indexBeforeEntries;
     private bool hasBegun;
+    private bool isSegmentEmpty;                            // only its checkpoint has been read
     private bool isInGap;                                   // records were skipped, and none has been read since
 
     /// <summary>The log after the records so far, without its entries.</summary>
@@ -49,6 +50,7 @@ internal sealed class LogBuilder
 
         if (!hasBegun) (hasBegun, Summary, indexBeforeEntries) = (true, checkpoint, last.Index);
         Segments = Segments.Add(segment, last.Index);
+        isSegmentEmpty = true;
         return null;
     }
 
@@ -73,6 +75,8 @@ internal sealed class LogBuilder
         RemoveThrough(Summary.Base.Index);
         KeepThrough(persist.LastKeptIndex);
         for (var i = 0; i < persist.Entries.Count; i++) entries.Add(persist.Entries[i]);
+        if (isSegmentEmpty) Segments = Segments.BeginLastAfter(persist.LastKeptIndex);
+        isSegmentEmpty = false;
         Segments = Segments.KeepThrough(persist.LastKeptIndex);
         (ChangeCount, EntryCount) = (ChangeCount + 1, EntryCount + persist.Entries.Count);
         return null;
@@ -82,7 +86,7 @@ internal sealed class LogBuilder
     public void SkipDamage(StorageCorruptionException damage)
     {
         SkippedDamage ??= damage;
-        isInGap = true;
+        (isInGap, isSegmentEmpty) = (true, false);
         entries.Clear();
     }
 

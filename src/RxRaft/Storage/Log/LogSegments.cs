@@ -12,6 +12,9 @@ internal sealed record LogSegments(Seq<(ulong Number, LogIndex IndexBefore)> All
     /// <summary>Adds a segment whose entries follow the given index.</summary>
     public LogSegments Add(ulong number, LogIndex indexBefore) => new(All.Add((number, indexBefore)));
 
+    /// <summary>Applies the first change of the last segment. With a snapshot, it may continue far behind the earlier entries.</summary>
+    public LogSegments BeginLastAfter(LogIndex lastKept) => new(All.Init.Add((All.Last.Number, lastKept)).Strict());
+
     /// <summary>Applies a change that removes the entries after an index. Their replacements are in the last segment.</summary>
     public LogSegments KeepThrough(LogIndex last) =>
         All.IsEmpty || All.ForAll(segment => segment.IndexBefore <= last)

@@ -53,6 +53,12 @@ internal sealed class LogWriter
     /// <summary>Whether more than half of the active segment is used. May be read on any thread.</summary>
     public bool IsSegmentHalfFull { get; private set; }
 
+    /// <summary>The latest erasure in the snapshot, including that of added changes.</summary>
+    public LogIndex ErasureIndex => summary.SnapshotFile.Snapshot.ErasureIndex;
+
+    /// <summary>Whether a segment in use may have an entry from before that erasure.</summary>
+    public bool HasErasedEntries => segments.All[0].IndexBefore < ErasureIndex;
+
     /// <summary>
     /// Adds a change to the next frame. First makes earlier changes durable if the frame or the segment has no space for it.
     /// </summary>
@@ -71,6 +77,7 @@ internal sealed class LogWriter
             throw new InvalidOperationException($"The change has {recordBuffer.Length} bytes; the maximum is {MaxChangeBytes}");
         if (recordCount > 0 && FrameLengthWithRecord > maxBatchBytes) Sync();
         if (startsSegment || FrameLengthWithRecord > activeSegment.Header.Size - endOffset) RollToNextSegment();
+        if (IsAtSegmentStart && recordCount == 0) segments = segments.BeginLastAfter(change.LastKeptIndex);
         frameBuffer.WriteBytes(recordBuffer.Written);
         recordCount++;
 

@@ -104,6 +104,24 @@ internal sealed class SegmentAllocator(
         return CreateZeroFilled(number, Math.Max(segmentSize, sufficientSize));
     }
 
+    /// <summary>Deletes all files that have the content of obsolete segments, and waits for a next segment without such content.</summary>
+    /// <returns>False if that segment cannot be created, as on a full disk.</returns>
+    public bool TryPrepareBlank(ObsoleteFiles obsoleteFiles)
+    {
+        runInBackground(() =>
+        {
+            while (spareFileNames.TryDequeue(out var spare)) obsoleteFiles.Delete(spare);
+        });
+        if (WaitForPrepared() is { Header.RecycledTableChecksum.IsSome: true } recycled)
+        {
+            recycled.File.Dispose();
+            files.Delete(StorageFileNames.ForSegment(preparedNumber));
+            Prepare(preparedNumber);
+        }
+
+        return WaitForPrepared() is not null;
+    }
+
     /// <summary>Creates a segment of the standard size.</summary>
     public LogSegment CreateSegment(ulong number)
     {
@@ -142,6 +160,15 @@ internal sealed class SegmentAllocator(
         {
             // The next start deletes them.
         }
+    }
+
+    /// <returns>Null if the preparation has failed.</returns>
+    private LogSegment? WaitForPrepared()
+    {
+        var preparation = GetOrRetryPrepared();
+        isNeededNow = true;
+        Task.WaitAny(preparation);
+        return preparation.IsCompletedSuccessfully ? preparation.Result : null;
     }
 
     private Task<LogSegment> GetOrRetryPrepared()

@@ -69,30 +69,32 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
         yield return [];
     }
 
-    /// <summary>Decodes the blocks that follow the name of the release.</summary>
-    /// <exception cref="StorageCorruptionException">The blocks are not a log.</exception>
+    /// <summary>Decodes the block that follows the name of the release.</summary>
+    /// <returns>The contents without entries, and the digest, which belongs to one of the entries.</returns>
+    /// <exception cref="StorageCorruptionException">The block does not begin a log.</exception>
     /// <exception cref="ArgumentException">The name or the time is invalid.</exception>
-    public static BackupContents Decode(Func<StorageByteReader> readBlock)
+    public static (BackupContents Start, StateDigest? Digest) DecodeStart(StorageByteReader block)
     {
-        var block   = readBlock();
         var cluster = new ClusterName(Encoding.ASCII.GetString(block.ReadBytes(block.ReadCount(minItemLength: 1)).Span));
         var (node, ticks, mayBeStale) = (new NodeId(block.ReadVarint()), unchecked((long)block.ReadVarint()), block.ReadByte() != 0);
+        if (block.ReadRecord() is not LogRecord.Checkpoint(var start) || start.Base != start.Last
+            || start.Base != start.SnapshotFile.Snapshot.LastIncluded)
+            throw block.CreateException("the snapshot is missing");
 
-        var log = new LogBuilder();
-        Check(block.ReadRecord() is LogRecord.Checkpoint(var start) && start.Base == start.Last
-            && start.Base == start.SnapshotFile.Snapshot.LastIncluded ? log.BeginSegment(1, start) : "the snapshot is missing");
         var digest = block.Remaining > 0 ? block.ReadMessage(Proto.StateDigest.Parser, MetadataEncoding.FromProto) : null;
-        while ((block = readBlock()).Remaining > 0)
-            Check(block.ReadRecord() is LogRecord.Change { File.IsNone: true } change ? log.AddChange(change) : "a second snapshot");
-        Check(log.FindError());
-        return new(cluster, node, new(ticks, TimeSpan.Zero), mayBeStale, log.Summary.CurrentTerm, log.BuildState().Log)
-        {
-            ReplayDigest = digest,
-        };
+        var log = RaftLog.FromSnapshot(start.SnapshotFile.Snapshot);
+        return (new(cluster, node, new(ticks, TimeSpan.Zero), mayBeStale, start.CurrentTerm, log), digest);
+    }
 
-        void Check(string? error)
-        {
-            if (error is not null) throw block.CreateException(error);
-        }
+    /// <summary>Decodes one of the later blocks.</summary>
+    /// <param name="after">The last entry before it.</param>
+    /// <exception cref="StorageCorruptionException">The block does not continue the log.</exception>
+    public static LogEntries DecodeEntries(StorageByteReader block, LogPosition after)
+    {
+        if (block.ReadRecord() is not LogRecord.Change({ Entries.IsEmpty: false } change, { IsNone: true }))
+            throw block.CreateException("a record that appends no entries");
+
+        var before = LogSummary.Empty with { Base = after, Last = after };
+        return before.FindError(change) is { } error ? throw block.CreateException(error) : change.Entries;
     }
 }

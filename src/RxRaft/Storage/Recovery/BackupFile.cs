@@ -1,8 +1,6 @@
-using System.Buffers.Binary;
 using System.Collections.Generic;
 using System.IO;
 using System.Security.Cryptography;
-using System.Text;
 using System.Threading;
 
 namespace RxRaft.Storage;
@@ -66,10 +64,28 @@ internal static class BackupFile
     /// <summary>Checks a backup and reads its log. Afterwards the stream is at the first byte of the snapshot.</summary>
     internal static BackupContents Read(Stream file, string path, Action<long> onProgress)
     {
+        var reader = new BackupReader(file, path, onProgress);
+        var contents = reader.CreateContents(reader.ReadEntries());
+        file.Position = reader.SnapshotOffset;
+        return contents;
+    }
+
+    /// <summary>Checks the length, the checksum and the format of a backup. Afterwards the stream is at the start of its log.</summary>
+    /// <param name="readText">Reads the block at the position of the stream.</param>
+    internal static void Check(Stream file, string path, Action<long> onProgress, Func<string> readText)
+    {
         var format = CheckHeader(file, path);
         CheckHash(file, path, onProgress);
-        return Decode(file, path, format);
+        if (format < FirstFormat) throw CreateUnreadable(path, $"has format {format}, which is older than RxRaft 0.1.0");
+
+        file.Position = HeaderLength;
+        var release = format > FirstFormat ? LibraryLevels.ParseRelease(readText()) : null;
+        if (format > MaxFormat) throw CreateTooNew(path, format, release);
     }
+
+    /// <summary>Creates the error for a file whose checksum is right, but whose content cannot be decoded.</summary>
+    internal static InvalidBackupException CreateUnreadable(string path, Exception cause) =>
+        CreateUnreadable(path, $"is intact, but has content that RxRaft {LibraryRelease.Own} cannot read", cause);
 
     /// <summary>Reads the next bytes of a stream. Each chunk is valid until the next one is read.</summary>
     internal static IEnumerable<ReadOnlyMemory<byte>> ReadChunks(Stream file, long length)
@@ -114,33 +130,9 @@ internal static class BackupFile
             onProgress(file.Position);
         }
 
-        if (!hash.GetHashAndReset().AsSpan().SequenceEqual(ReadBytes(file, SHA256.HashSizeInBytes)))
+        if (!hash.GetHashAndReset().AsSpan().SequenceEqual(file.ReadRange(file.Position, SHA256.HashSizeInBytes)))
             throw new InvalidBackupException(path, $"is damaged, because its checksum is wrong: {Advice}");
         onProgress(file.Position);
-    }
-
-    private static BackupContents Decode(Stream file, string path, uint format)
-    {
-        if (format < FirstFormat) throw CreateUnreadable(path, $"has format {format}, which is older than RxRaft 0.1.0");
-
-        try
-        {
-            file.Position = HeaderLength;
-            var release = format > FirstFormat ? LibraryLevels.ParseRelease(Encoding.ASCII.GetString(ReadBlock(file))) : null;
-            if (format > MaxFormat) throw CreateTooNew(path, format, release);
-
-            var contents = BackupContents.Decode(() =>
-            {
-                var block = ReadBlock(file);
-                return new(block, path, file.Position - block.Length);
-            });
-            return contents.Log.Snapshot.Size == file.Length - SHA256.HashSizeInBytes - file.Position
-                ? contents : throw new EndOfStreamException();
-        }
-        catch (Exception exception) when (exception is StorageCorruptionException or EndOfStreamException or ArgumentException)
-        {
-            throw CreateUnreadable(path, $"is intact, but has content that RxRaft {LibraryRelease.Own} cannot read", exception);
-        }
     }
 
     private static InvalidBackupException CreateTooNew(string path, uint format, string? release) =>
@@ -148,13 +140,4 @@ internal static class BackupFile
 
     private static InvalidBackupException CreateUnreadable(string path, string problem, Exception? cause = null) =>
         new(path, $"{problem}: use the version of RxRaft that wrote it", cause) { IsIntact = true };
-
-    private static byte[] ReadBlock(Stream file) => ReadBytes(file, BinaryPrimitives.ReadInt32LittleEndian(ReadBytes(file, sizeof(int))));
-
-    private static byte[] ReadBytes(Stream file, int count)
-    {
-        var bytes = count >= 0 && count <= file.Length - file.Position ? new byte[count] : throw new EndOfStreamException();
-        file.ReadExactly(bytes);
-        return bytes;
-    }
 }

@@ -37,15 +37,15 @@ internal static class DataDirectory
     /// Creates a new cluster from a backup, with a new identity and one voter. <b>Restore at one node only</b>: the others start with
     /// empty directories, and join by themselves. It serves when a majority has joined.
     /// </summary>
-    /// <param name="backup">The path of the backup. It is verified before anything is written.</param>
+    /// <param name="backup">A backup file, or the directory of a continuous backup. It is verified before anything is written.</param>
     /// <param name="directory">A missing or empty directory, or one with an unfinished restore.</param>
     /// <param name="node">The id of the node that will use the directory. It need not have been a member.</param>
-    /// <param name="options">The name of the new cluster, and which nodes must not answer.</param>
+    /// <param name="options">The last entry, the name of the new cluster, and which nodes must not answer.</param>
     /// <param name="progress">Receives a number of bytes that grows to the length of the backup.</param>
     /// <param name="cancellationToken">Ends the work. As after a failure, the written data is deleted.</param>
     /// <exception cref="InvalidBackupException">The backup is missing, incomplete, damaged or too new.</exception>
     /// <exception cref="StorageUnusableException">The directory is not empty, is in use, or cannot be written.</exception>
-    /// <exception cref="RecoveryRefusedException">Another node answers.</exception>
+    /// <exception cref="RecoveryRefusedException">Another node answers, or the backup does not have the point.</exception>
     /// <exception cref="ArgumentException">The node's id is 0.</exception>
     public static async Task<NewClusterReport> RestoreAsync(
         string backup, string directory, NodeId node, RestoreOptions options, IProgress<long>? progress = null,
@@ -54,22 +54,24 @@ internal static class DataDirectory
         ArgumentException.ThrowIfNullOrEmpty(directory);
         if (node == default) throw new ArgumentException($"The node is {node}: {NodeIdRules.StartAtOne}", nameof(node));
 
-        using var file = BackupFile.Open(backup);
-        var old   = BackupFile.Read(file, backup, bytes => Report(bytes / 2));
+        var backups = BackupDirectory.Open(backup);
+        using var saved = backups.OpenAt(options.To, bytes => Report(bytes / 2));
+        var old   = saved.ReadContents();
         var name  = options.Cluster ?? old.Cluster;
         var probeWarnings = options.SkipsProbe
             ? []
             : await MemberProbe.RequireSilenceAsync(old, options, cancellationToken).ConfigureAwait(false);
-        var state = NewCluster.Create(old.Log, old.Term, node, DateTimeOffset.UtcNow, options.IsCloneOf(old));
+        var state = NewCluster.Create(old.Log, backups.FindHighestTerm(old.Term), node, DateTimeOffset.UtcNow, options.IsCloneOf(old));
         state = state with { Metadata = state.Metadata! with { ReplayDigest = old.ReplayDigest } };
         try
         {
             var files = RealFileSystem.OpenExisting(RealFileSystem.OpenOrCreate(directory).Directory, FileAccess.ReadWrite);
             new BackupRestorer(files, name, node, FileStorageOptions.Default.SegmentBytes)
-                .Restore(state, BackupFile.ReadChunks(file, old.Log.Snapshot.Size), () => Report((file.Length + file.Position) / 2));
-            progress?.Report(file.Length);
+                .Restore(state, saved.Log.Base.ReadSnapshotChunks(), () => Report((saved.Log.Base.FileBytes + saved.Log.Position) / 2));
+            progress?.Report(saved.Log.Base.FileBytes);
 
-            var stale = old.MayBeStale ? Some($"No quorum confirmed this backup: it lacks writes that had not reached {old.Node}") : None;
+            var mayLackWrites = old.MayBeStale && options.To is BackupPoint.Latest;
+            var stale = mayLackWrites ? Some($"No quorum confirmed this backup: it lacks writes that had not reached {old.Node}") : None;
             var owner = files.NewFileOwner is { User: not 0 } ? None : WarnAboutRoot(files);
             return NewCluster.Describe(files.Directory, name, node, state, old.Log) with
             {

@@ -65,8 +65,12 @@ internal static class NewCluster
                 RestoreIndex  = configuration.Metadata.RestoreIndex,
                 IsClone       = configuration.Metadata.IsClone,
                 RestoreTerm   = position.Term,
+                ErasureIndex  = KeepIfPending(configuration.Metadata.ErasureIndex),
             },
         };
+
+        // The new cluster has to erase only what its log still has.
+        LogIndex KeepIfPending(LogIndex erasure) => erasure > old.Snapshot.LastIncluded.Index ? erasure : LogIndex.Zero;
     }
 
     /// <summary>Returns a term above those of all earlier clusters with this data, because terms are fencing tokens.</summary>

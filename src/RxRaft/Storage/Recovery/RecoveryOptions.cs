@@ -37,6 +37,9 @@ internal sealed record RestoreOptions : ProbeOptions
     /// <summary>The name of the new cluster; by default the old one. With another, its outbox is paused.</summary>
     public ClusterName? Cluster { get; init; }
 
+    /// <summary>The last entry that is restored.</summary>
+    public BackupPoint To { get; init; } = new BackupPoint.Latest();
+
     /// <summary>Whether to restore although other nodes may answer.</summary>
     public bool SkipsProbe { get; init; }
 

@@ -29,9 +29,12 @@ internal sealed class SnapshotStore(
     {
         get
         {
-            lock (gate) return (current.SnapshotFile.Snapshot.Size, savedFile.IsSome || Volatile.Read(ref extraFileCount) > 0);
+            lock (gate) return (current.SnapshotFile.Snapshot.Size, savedFile.IsSome || IsBusy);
         }
     }
+
+    /// <summary>Whether a file is being saved or deleted.</summary>
+    public bool IsBusy => Volatile.Read(ref extraFileCount) > 0;
 
     /// <summary>See <see cref="DamagedFiles.Snapshot"/>.</summary>
     public Option<(LogPosition LastIncluded, string Problem)> Damage
@@ -218,7 +221,8 @@ internal sealed class SnapshotStore(
         {
             // An earlier run of the node on this storage may still have been writing a snapshot, even one of a later entry.
             // The current run did not request it. So the snapshot that was started last is kept.
-            var isOutdated = savedFile.Exists(newer => newer.Number > file.Number);
+            var isErased = file.Snapshot.LastIncluded.Index < current.SnapshotFile.Snapshot.ErasureIndex;
+            var isOutdated = isErased || savedFile.Exists(newer => newer.Number > file.Number);
             DeleteFile(isOutdated ? file : savedFile);
             if (!isOutdated) savedFile = file;
         }

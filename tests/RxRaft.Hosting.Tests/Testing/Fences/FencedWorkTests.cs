@@ -3,6 +3,7 @@ using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
+using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft.Coordination;
@@ -71,6 +72,45 @@ public sealed class FencedWorkTests
 
         till.Cluster.Await(script.Outcome);
         Assert.Equal(1, till.Payments);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task Replay_of_a_backup_applies_a_command_only_if_the_cluster_has(bool losesLease, int payments)
+    {
+        using var till = new Till();
+        var client = till.AddClient(raft => Add(raft, Kind.Partition));
+        if (losesLease) till.CutOff(client);
+        till.Cluster.Invoke(client, _ => script.Continue());
+        till.Cluster.RunFor(5 * Second);
+
+        Assert.NotEmpty(FindFences(till));
+        Assert.Equal((payments, payments), (till.Payments, await till.ReplayPaymentsAsync()));
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task Replay_of_a_backup_knows_whether_a_lock_was_held(bool losesLock, int payments)
+    {
+        using var till = new Till();
+        var client = till.AddClient();
+        var payment = new TaskCompletionSource();
+        _ = till.Cluster.Invoke(client, async services =>
+        {
+            var held = await services.GetRequiredService<IDistributedLockProvider>().AcquireLockAsync("till");
+            await payment.Task;
+            await Till.PayAsync(services, held.HandleLostToken);
+        });
+        till.Cluster.RunFor(2 * Second);
+        till.Cluster.Isolate(client);
+        till.Cluster.Invoke(client, _ => payment.SetResult());
+        till.Cluster.RunFor(losesLock ? Till.Outage : Second);
+        till.Cluster.Reconnect(client);
+        till.Cluster.RunFor(5 * Second);
+
+        Assert.Equal((payments, payments), (till.Payments, await till.ReplayPaymentsAsync()));
     }
 
     [Fact]

@@ -1,4 +1,6 @@
+using System.IO;
 using System.Reactive.Concurrency;
+using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -29,6 +31,26 @@ internal sealed class Till : IDisposable
     public SimulatedCluster Cluster { get; }
 
     public int Payments => Cluster.Await(Cluster.Invoke(Cluster.AwaitLeader(), services => GetClient(services).ReadStateAsync())).Count;
+
+    /// <summary>Replays a backup of the leader, and returns the payments in it.</summary>
+    public async Task<int> ReplayPaymentsAsync()
+    {
+        var path = Path.GetTempFileName();
+        try
+        {
+            using (var backup = await Cluster[Cluster.AwaitLeader()].CreateBackupAsync(new("till"), allowStale: true))
+            await using (var file = File.Create(path))
+                await backup.WriteToAsync(file);
+
+            var last = await RaftHistory.Open(Machine, path).LastAsync();
+            Assert.Equal(last.After, UpgradeTest.RunOnBackup(Machine, path).State);
+            return last.After.Count;
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
 
     public static IRaftClient<Takings> GetClient(IServiceProvider services) => services.GetRequiredService<IRaftClient<Takings>>();
 
