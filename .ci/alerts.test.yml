@@ -187,6 +187,32 @@ tests:
           - { labels: '{alertname="RaftSlowDisk", severity="warning"}', value: 1 }
           - { labels: '{alertname="RaftSlowPeer", severity="warning"}', value: 1 }
 
+  - name: A continuous backup moves to another node, and later stops
+    interval: 1m
+    input_series:
+      - { series: 'rxraft_role{job="rxraft", instance="a", rxraft_role="leader"}', values: 1x120 }
+      - { series: 'rxraft_backup_lag_seconds{job="rxraft", instance="a"}', values: 3+60x40 }
+      - { series: 'rxraft_backup_lag_seconds{job="rxraft", instance="b"}', values: 3x20 63+60x19 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="RaftBackupBehind", severity="warning"}', value: 1 }
+
+  - name: A continuous backup does not return after a restart of the nodes
+    interval: 1m
+    input_series:
+      - { series: 'rxraft_role{job="rxraft", instance="a", rxraft_role="leader"}', values: 1x120 }
+      - { series: 'rxraft_backup_lag_seconds{job="rxraft", instance="a"}', values: 3x10 stale }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="RaftBackupBehind", severity="warning"}', value: 1 }
+
   - name: A certificate expires, and handshakes fail
     interval: 1m
     input_series:

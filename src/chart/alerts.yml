@@ -130,6 +130,17 @@ groups:
           summary: "Writes at {{ $labels.instance }} take more than 250 ms"
           description: Give it a faster disk. If it leads, run rxraft transfer.
 
+      # The node that the backup follows has the lowest value. A node that has restarted has none until it is followed again.
+      - alert: RaftBackupBehind
+        expr: min by (job) (rxraft_backup_lag_seconds{job="rxraft"}) > 120
+          or (count by (job) (last_over_time(rxraft_backup_lag_seconds{job="rxraft"}[1d]))
+            unless count by (job) (rxraft_backup_lag_seconds{job="rxraft"}))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The continuous backup of {{ $labels.job }} has saved nothing for minutes"
+          description: Check that it runs and that its disk has room. Its log names the cause.
+
       - alert: RaftCertificateExpires
         expr: rxraft_certificate_time_left_seconds{job="rxraft"} < 14 * 86400
         for: 1m

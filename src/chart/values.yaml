@@ -47,6 +47,8 @@ backup:
   schedule: "17 2 * * *"
   timeZone: Etc/UTC
   keep: 14
+  follow: false           # a continuous backup instead of the schedule. It needs room for all commands of keepDays
+  keepDays: 7
   size: 5Gi
   className: ""
   existingClaim: ""       # instead of the claim raft-backups, which outlasts the release
@@ -57,7 +59,8 @@ generation: 1
 
 # While a file is named, the voters are stopped, and a job restores that backup into the volume of one node.
 restore:
-  file: ""
+  file: ""                # or "continuous"
+  to: ""                  # the index of the last entry, or a time with its zone. By default all entries are restored
   node: 1                 # its volume must be in the zone of the backups
 
 # With "required", no two voters share a machine. "preferred" is for a demo on fewer machines.

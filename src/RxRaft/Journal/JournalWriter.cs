@@ -32,7 +32,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     private ulong bufferedSteps;
     private MonotonicTime lastDigestTime;
     private bool hasFailed;                                 // nothing is written until the next start of a node
-    private LogIndex erasure;                               // the latest one for which the files were deleted
+    private LogIndex? erasure;                              // the latest one for which this run has checked the files
     private ulong erasedIndex;
 
     /// <summary>The latest erasure of which no file has anything left; zero if there is none. May be read on any thread.</summary>
@@ -69,7 +69,7 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
         {
             case JournalItemKind.Begin:
                 if (!hasFailed) Flush();
-                (hasFailed, stepNumber) = (false, 0);
+                (hasFailed, stepNumber, erasure) = (false, 0, null);
                 StartFile(item.State!, isRunStart: true, droppedSteps: 0);
                 break;
             case JournalItemKind.Resume when !hasFailed && state is not null:
@@ -91,10 +91,16 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
     /// <summary>Deletes all files, and begins again with a state. A marker keeps a restart from deleting the later files too.</summary>
     private void Erase(NodeState current)
     {
-        erasure = current.Snapshot.ErasureIndex;
+        var index = current.Snapshot.ErasureIndex;
+        erasure = index;
         var names = files.GetFileNames();
-        var marker = TextFormat.Invariant($"{MarkerPrefix}{current.Snapshot.Configuration.Metadata.Identity}-{erasure.Value}");
-        if (erasure > LogIndex.Zero && !names.Contains(marker))
+        var marker = TextFormat.Invariant($"{MarkerPrefix}{current.Snapshot.Configuration.Metadata.Identity}-{index.Value}");
+        if (index == LogIndex.Zero)
+        {
+            // A crash may have undone the snapshot of an erasure. Then this run records the old entries again.
+            foreach (var name in names.Filter(IsMarker)) files.Delete(name);
+        }
+        else if (!names.Contains(marker))
         {
             CloseFile();
             buffer.Clear();
@@ -105,10 +111,11 @@ internal sealed class JournalWriter(IFileSystem files, JournalOptions options, A
             if (state is not null) StartFile(current, isRunStart: stepNumber == 0, droppedSteps: 0);
         }
 
-        Volatile.Write(ref erasedIndex, erasure.Value);
+        Volatile.Write(ref erasedIndex, index.Value);
 
-        static bool IsOwnFile(string name) =>
-            JournalRecordFormat.ParseFileNumber(name).IsSome || name.StartsWith(MarkerPrefix, StringComparison.Ordinal);
+        static bool IsOwnFile(string name) => JournalRecordFormat.ParseFileNumber(name).IsSome || IsMarker(name);
+
+        static bool IsMarker(string name) => name.StartsWith(MarkerPrefix, StringComparison.Ordinal);
     }
 
     private void WriteStep(Input input, NodeState? stateAfter)

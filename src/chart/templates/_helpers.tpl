@@ -87,16 +87,17 @@ tolerations: {{ toJson .Values.tolerations }}
 securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
 {{- end }}
 
-{{/* A pod that runs the tool as the operator "chart". It takes root, args, and claims by the names of their directories. */}}
+{{/* A pod that runs the tool as the operator "chart". It takes root, args, and claims by the names of their directories.
+A pod that is restarted when it ends also takes the labels that select it. */}}
 {{- define "rxraft.toolPod" -}}
 {{- $root := .root -}}
 metadata:
-  labels: {{ merge (include "rxraft.selectorLabels" $root | fromYaml) $root.Values.jobs.podLabels $root.Values.podLabels | toJson }}
+  labels: {{ merge (dict) (.labels | default dict) (include "rxraft.selectorLabels" $root | fromYaml) $root.Values.jobs.podLabels $root.Values.podLabels | toJson }}
   annotations: {{ merge (dict) $root.Values.jobs.podAnnotations $root.Values.podAnnotations | toJson }}
 spec:
   {{- include "rxraft.podSettings" $root | nindent 2 }}
   automountServiceAccountToken: false
-  restartPolicy: Never
+  restartPolicy: {{ if .labels }}Always{{ else }}Never{{ end }}
   containers:
     - name: tool
       image: "{{ $root.Values.toolImage.repository }}:{{ $root.Values.toolImage.tag | default $root.Chart.AppVersion }}"
@@ -127,9 +128,12 @@ spec:
 {{- define "rxraft.restorePod" -}}
 {{- $cluster := include "rxraft.fullname" . }}
 {{- $node := int .Values.restore.node }}
-{{- $file := printf "/backups/%s" (base .Values.restore.file) }}
+{{- $file := printf "/backups/%s" (regexFind "(continuous/)?[^/]+$" (clean .Values.restore.file)) }}
 {{- $directory := printf "/data/generation-%d" (int .Values.generation) }}
 {{- $args := list "restore" $file "--data" $directory "--node" (toString $node) "--cluster" $cluster }}
+{{- with .Values.restore.to }}
+{{- $args = concat $args (list "--to" (kindIs "string" . | ternary . (int64 .) | toString)) }}
+{{- end }}
 {{- $claims := dict "backups" (include "rxraft.backupClaim" .) "data" (printf "data-%s-%d" $cluster (sub $node 1)) }}
 {{- include "rxraft.toolPod" (dict "root" . "args" $args "claims" $claims) }}
 {{- end }}

@@ -20,6 +20,19 @@ spec:
     rules:
       - { action: FailJob, onExitCodes: { operator: In, values: [2, 5] } }      # no such file, or a damaged one
   template: {{- include "rxraft.restorePod" . | nindent 4 }}
+{{- else if and .Values.backup.enabled .Values.backup.follow }}
+{{- $args := list "backup" "/backups/continuous" "--follow" "--keep-days" (toString (int .Values.backup.keepDays)) }}
+{{- $labels := merge (dict "app.kubernetes.io/component" "backup") (include "rxraft.selectorLabels" . | fromYaml) }}
+{{- $claims := dict "backups" (include "rxraft.backupClaim" .) }}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ include "rxraft.fullname" . }}-backup
+  {{- include "rxraft.jobMetadata" (dict "root" $) | nindent 2 }}
+spec:
+  strategy: { type: Recreate }        # one process writes to the directory
+  selector: { matchLabels: {{ toJson $labels }} }
+  template: {{- include "rxraft.toolPod" (dict "root" . "args" $args "claims" $claims "labels" $labels) | nindent 4 }}
 {{- else if .Values.backup.enabled }}
 {{- $args := list "backup" "/backups" "--keep" (toString (int .Values.backup.keep)) }}
 {{- $pod := include "rxraft.toolPod" (dict "root" . "args" $args "claims" (dict "backups" (include "rxraft.backupClaim" .))) }}

@@ -17,6 +17,8 @@
   href: live-queries.md
 - name: Change feed
   href: change-feed.md
+- name: The life of records
+  href: records.md
 - name: Upgrades
   href: upgrades.md
 - name: Serializers

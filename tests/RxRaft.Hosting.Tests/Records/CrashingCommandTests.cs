@@ -55,6 +55,7 @@ public sealed class CrashingCommandTests : IAsyncDisposable
         await DataDirectory.RestoreAsync(backup, hosts.GetPath(S1), S1, options);
         await hosts.Start(S1);
         Assert.Equal("a b c ", await GetNode().ProposeAsync("c"));
+        Assert.DoesNotContain(hosts.GetLogRecords(), record => record.Message.Contains("The last run", StringComparison.Ordinal));
     }
 
     [Fact]

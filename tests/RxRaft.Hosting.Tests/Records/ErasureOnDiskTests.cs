@@ -52,6 +52,18 @@ public sealed class ErasureOnDiskTests : IAsyncDisposable
         await AssertRestartKeepsAll(report);
     }
 
+    [Fact]
+    public async Task Journal_forgets_an_erasure_whose_snapshot_a_crash_has_undone()
+    {
+        var marker = Path.Combine(Directory.CreateDirectory(GetJournal(S1)).FullName, "erased-0000000100000000-9");
+        await File.WriteAllTextAsync(marker, "");
+
+        await Start(S1);
+        await hosts.Stop(S1);
+
+        Assert.False(File.Exists(marker));
+    }
+
     private async Task AssertRestartKeepsAll(ErasureReport report)
     {
         await Client.ProposeAsync(new Register("cy@example.org"));

@@ -114,6 +114,20 @@ public sealed class ErasureTests : IDisposable
     }
 
     [Fact]
+    public void Leader_keeps_the_entries_for_a_follower_that_is_briefly_behind()
+    {
+        RegisterAndForget();
+        var leader = Leader;
+        cluster.Pause(Follower, Second / 2);
+
+        var erasure = cluster.Invoke(leader, services => GetOperations(services).EraseAsync());
+        cluster.RunFor(Second / 4);
+
+        Assert.Equal(0UL, cluster.GetState(leader).Log.Base.Index.Value);
+        Assert.Empty(cluster.Await(erasure).Pending);
+    }
+
+    [Fact]
     public void Erasure_is_refused_while_an_old_release_may_still_run()
     {
         cluster.Dispose();

@@ -15,6 +15,7 @@ internal static class Program
             ServiceComparison.CreateCommand(),
             WarmUpEffect.CreateCommand(),
             StateCost.CreateCommand(),
+            BackupCost.CreateCommand(),
             KeySize.CreateCommand(),
             KeySoak.CreateCommand(),
             FailoverTime.CreateCommand(),

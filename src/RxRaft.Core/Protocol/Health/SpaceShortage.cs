@@ -188,7 +188,7 @@ internal static class SpaceShortage
             voter == state.Self || (!isShort(voter) && !IsSilent(state, leader, voter)
                 && KeepsUp(state, leader.Followers[voter])));
 
-    private static bool IsSilent(NodeState state, Leader leader, NodeId follower) =>
+    public static bool IsSilent(NodeState state, Leader leader, NodeId follower) =>
         leader.Health.Find(follower).Exists(health => state.Now - health.LastAnswer > state.Options.MaxElectionTimeout);
 
     // Under load, a follower that is down stops counting before it is silent for long: when its appends in flight reach their limit.

@@ -36,6 +36,12 @@ internal static class CatchUp
         GetAwaitedFollowers(state).Filter(follower => follower is FollowerProgress.Probe or FollowerProgress.Replicate)
             .Fold(index, (lowest, follower) => LogIndex.Min(lowest, GetLastUnneededIndex(state, follower)));
 
+    /// <summary>Whether a healthy follower lacks entries that an erasure removes. A snapshot would lack its results.</summary>
+    public static bool AwaitsErasedEntries(NodeState state, LogIndex erasure) =>
+        erasure > state.Snapshot.ErasureIndex && state.Role is Leader leader && leader.Followers.Exists((id, follower) =>
+            follower is FollowerProgress.Replicate && follower.MatchIndex < erasure
+            && !SpaceShortage.IsSilent(state, leader, id) && !SpaceShortage.IsUnfit(SpaceShortage.GetReported(leader, id)));
+
     private static Seq<FollowerProgress> GetAwaitedFollowers(NodeState state) =>
         state is { Role: Leader { CatchUps.IsEmpty: false } leader, Space.IsShort: false }
             ? toSeq(leader.CatchUps.Filter(catchUp => !catchUp.IsAbandoned).Keys)

@@ -57,7 +57,7 @@ internal static class Compaction
         && ReachesLimitAfter(state, state.Log.Base.Index)       // a quick check first: the next line adds up thousands of entries
         && ReachesLimitAfter(state, state.Snapshot.LastIncluded.Index);
 
-    /// <summary>Starts a snapshot that is due after a failure, an upgrade or an erasure, and limits the duration of one that runs.</summary>
+    /// <summary>Starts a snapshot that is due after a failure, an upgrade or an erasure, and limits the time of a running one.</summary>
     /// <remarks>
     /// Such a snapshot must not wait for applied entries: an idle node, or one with a full disk, gets none. It needs no deadline of its
     /// own, because every node takes a step at least once in an election timeout.
@@ -135,7 +135,8 @@ internal static class Compaction
 
         if (state.LastApplied <= state.Snapshot.LastIncluded.Index) return state.ToTransition();
 
-        var isRequired = RequiresSnapshot(state, state.Log.ConfigurationAt(state.LastApplied));
+        var applied = state.Log.ConfigurationAt(state.LastApplied);
+        var isRequired = RequiresSnapshot(state, applied) && !CatchUp.AwaitsErasedEntries(state, applied.Metadata.ErasureIndex);
         var isDue = compaction.Retry.IsSome
             ? !IsBackingOff(state, isUrgent: SpaceShortage.IsLogFull(state))
             : SnapshotSchedule.IsDue(state) || state.Space.NeedsSnapshot || isRequired;

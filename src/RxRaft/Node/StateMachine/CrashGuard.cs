@@ -25,9 +25,7 @@ internal sealed class CrashGuard
     {
         (this.storage, cluster, build) = (storage, start.Configuration.Metadata.Identity, start.Identity.Info.Build);
         var (log, results) = (start.Log, new StoredResults(storage, () => cluster));
-        var count = Math.Min(log.LastIndex.Value - start.Snapshot.LastIncluded.Index.Value, MaxWatchedEntries);
-        var lowest = new LogIndex(log.LastIndex.Value - count);
-        for (var index = log.LastIndex; index > lowest && results.Find(index) is null; index = index.Previous)
+        for (var index = log.LastIndex; index > start.Snapshot.LastIncluded.Index && results.Find(index) is null; index = index.Previous)
         {
             if (log[index].Payload is not Payload.Command) continue;
 
@@ -37,12 +35,15 @@ internal sealed class CrashGuard
         if (last == LogIndex.Zero) return;
 
         earlier = ApplyMarker.Read(storage, cluster) is var marker && marker.Build == build ? marker : default;
-        Report = earlier.Index >= first && earlier.Index <= last
-            ? $"The last run has ended while it applied the entry at {earlier.Index} {Describe(log[earlier.Index])}"
-            : $"The last run has ended before it had applied the entry at {first} {Describe(log[first])}";
+        var isMarked = earlier.Index >= first && earlier.Index <= last;
+        last = LogIndex.Min(last, new(first.Value + MaxWatchedEntries));
+        Report = isMarked ? $"The last run has ended while it applied the entry at {earlier.Index} {Describe(log[earlier.Index])}"
+            : start.Options.CheckReplay && results.WasWritten()
+                ? $"The last run has ended before it had applied the entry at {first} {Describe(log[first])}"
+            : null;
     }
 
-    /// <summary>Names the command at which the last run has ended, or the first that it may have been; null if all were applied.</summary>
+    /// <summary>Names the command at which the last run has ended, or the first that it may have been; null if none is known.</summary>
     public string? Report { get; }
 
     /// <summary>Whether each entry of a run must be applied alone, between <see cref="Begin"/> and <see cref="End"/>.</summary>

@@ -33,7 +33,7 @@ internal sealed record BackupDirectory(string Path, BackupChain[] Chains)
         InvalidBackupException? damage = null;
         try
         {
-            foreach (var chain in point is BackupPoint.Latest ? [GetLatestChain()] : Chains)
+            foreach (var chain in point is BackupPoint.Latest ? [GetCurrentChain()] : Chains)
             {
                 try
                 {
@@ -78,6 +78,11 @@ internal sealed record BackupDirectory(string Path, BackupChain[] Chains)
 
     /// <summary>Returns the highest of a term and all saved ones. The fencing tokens of a restored cluster must exceed them all.</summary>
     public Term FindHighestTerm(Term known) => Chains.Select(chain => chain.FindLastBlock()?.Last.Term ?? known).Append(known).Max();
+
+    /// <summary>Refuses if the cluster has continued after the last chain that can be restored, which may be abandoned.</summary>
+    private BackupChain GetCurrentChain() => Directory.Exists(Path) && BackupChain.ListAll(Path) is [.., { Bases: [] } unfinished]
+        ? throw CreateRefusal($"lacks the base of its latest entries in {unfinished.Path}: name an earlier point or chain", _ => { })
+        : GetLatestChain();
 
     /// <remarks>A cluster that was re-created by mistake is empty, and must not hide the one that has the data.</remarks>
     private BackupChain GetLatestChain() => Chains.Length == 1 || Chains.All(chain => HaveSameOrigin(chain, Chains[^1]))

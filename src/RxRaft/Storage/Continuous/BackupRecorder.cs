@@ -17,14 +17,14 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
     /// <summary>A restore has the entries after its base in memory, and replays them.</summary>
     private const long MinBytesBetweenBases = 128 << 20;
 
-    private static readonly TimeSpan BaseInterval = TimeSpan.FromDays(1), CleanUpInterval = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(0.9);
     private static readonly Backoff BaseBackoff = new(Min: TimeSpan.FromSeconds(1), Max: TimeSpan.FromMinutes(5));
 
     private ChainWriter? chain = Resume(directory);
     private Task<BackupInfo>? download;
-    private DateTimeOffset lastConfirmation, lastCleanUp, lastBaseFailure;
+    private DateTimeOffset lastConfirmation, lastBaseFailure;
     private int baseFailures;
+    private bool hasCleanedUp;
 
     /// <summary>The last saved entry; null if there is none.</summary>
     public ClusterPosition? End => chain?.End;
@@ -37,6 +37,8 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
     /// <exception cref="IOException">The block could not be saved.</exception>
     public void Save(EntryBlock block, IBackupSource source, CancellationToken cancellationToken)
     {
+        // First, because it may free the space that the block needs.
+        if (!hasCleanedUp) CleanUp(block.Start.Cluster);
         if (chain is null || block.Start != chain.End) chain = BeginChain(block.Start);
         if (block.ConfirmedAt is not { } now)
         {
@@ -44,9 +46,7 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
             return;
         }
 
-        // First, because it may free the space that the block needs.
         if (download is { IsCompleted: true }) EndDownload(chain, now);
-        if (download is null && HasPassed(CleanUpInterval, since: lastCleanUp, now)) CleanUp(chain, now);
         if (!HasPassed(ConfirmationInterval, since: lastConfirmation, now)) return;
 
         var takesBase = download is null && IsBaseDue(chain, now);
@@ -87,7 +87,7 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
         if (baseFailures > 0 && !HasPassed(BaseBackoff.GetDelay(baseFailures), since: lastBaseFailure, now)) return false;
 
         return writer.Base is not { } latest
-            || HasPassed(Durations.Min(BaseInterval, retention), since: latest.CreatedAt, now)
+            || HasPassed(Durations.Min(BackupRetention.BaseInterval, retention), since: latest.CreatedAt, now)
             || writer.BytesSinceBase > Math.Max(MinBytesBetweenBases, writer.BaseBytes);
     }
 
@@ -112,8 +112,9 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
         writer.NoteBase();
         if (ended.IsCompletedSuccessfully)
         {
-            (baseFailures, lastCleanUp) = (0, default);
+            baseFailures = 0;
             messages.Inform($"Saved a base backup of {ended.Result.Cluster} up to entry {ended.Result.LastIndex}");
+            CleanUp(writer.End.Cluster);
             return;
         }
 
@@ -121,9 +122,9 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
         messages.Warn($"A base backup has failed, and is tried again: {ended.Exception?.InnerException?.Message ?? "It was cancelled"}");
     }
 
-    private void CleanUp(ChainWriter writer, DateTimeOffset now)
+    private void CleanUp(ClusterIdentity cluster)
     {
-        lastCleanUp = now;
-        BackupRetention.DeleteExpired(directory, writer.Path, oldestNeeded: now - retention);
+        hasCleanedUp = true;
+        BackupRetention.DeleteExpired(directory, chain?.Path, cluster, retention);
     }
 }

@@ -4,25 +4,43 @@ using System.Linq;
 
 namespace RxRaft.Storage;
 
-/// <summary>Deletes the files of a continuous backup that no point since a time needs.</summary>
+/// <summary>Deletes the files of a continuous backup that no point within its retention needs.</summary>
 /// <remarks>The chains of other clusters stay: a restored or re-created cluster may lack their data.</remarks>
 internal static class BackupRetention
 {
-    /// <param name="current">The path of the chain that is being written. No base may be on its way.</param>
-    public static void DeleteExpired(string directory, string current, DateTimeOffset oldestNeeded)
+    /// <summary>The longest time between two bases of a backup that works.</summary>
+    public static readonly TimeSpan BaseInterval = TimeSpan.FromDays(1);
+
+    /// <param name="current">The path of the chain that is being written, if any. No base may be on its way.</param>
+    public static void DeleteExpired(string directory, string? current, ClusterIdentity cluster, TimeSpan retention)
     {
         var chains = BackupChain.ListAll(directory);
-        var own = chains.Single(chain => chain.Path == current);
+        var ofCluster = chains.Where(chain => chain.FindCluster() == cluster).ToList();
+        var oldestNeeded = FindOldestNeeded(ofCluster.SelectMany(chain => chain.Bases), retention);
         foreach (var chain in chains)
         {
-            var isOwn = chain == own;
-            var isOfCluster = isOwn || (own.Bases is not [] && chain.FindCluster() == own.FindCluster());
-            var isObsolete = !isOwn && (chain.Bases is [] || (isOfCluster && HasEndedBefore(chain, oldestNeeded)));
+            var isOfCluster = ofCluster.Contains(chain);
+            var isObsolete = chain.Path != current && (chain.Bases is [] || (isOfCluster && HasEndedBefore(chain, oldestNeeded)));
             var expired = isObsolete ? GetAllFiles(chain) : isOfCluster ? FindExpired(chain, oldestNeeded) : [];
             var unfinished = Directory.GetFiles(chain.Path, $"*{BackupSaver.UnfinishedSuffix}");
             foreach (var path in expired.Concat(unfinished)) File.Delete(path);
             if (isObsolete && Directory.GetFileSystemEntries(chain.Path) is []) Directory.Delete(chain.Path);
         }
+    }
+
+    /// <summary>Goes back from the latest base. A longer time without a base counts as one interval: a clock may have jumped.</summary>
+    private static DateTimeOffset FindOldestNeeded(IEnumerable<BaseBackup> bases, TimeSpan retention)
+    {
+        var times = bases.Select(backup => backup.CreatedAt).OrderDescending().ToList();
+        foreach (var (later, earlier) in Enumerable.Zip(times, times.Skip(1)))
+        {
+            var counted = Durations.Min(later - earlier, BaseInterval);
+            if (counted >= retention) return later - retention;
+
+            retention -= counted;
+        }
+
+        return DateTimeOffset.MinValue;
     }
 
     /// <summary>Returns the files before the last base that is at least as old as a time. Bases come first, the oldest first.</summary>

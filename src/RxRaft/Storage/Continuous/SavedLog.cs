@@ -102,25 +102,34 @@ internal sealed class SavedLog : IDisposable
     private LogPosition FindLast(LogIndex upTo) =>
         ReadUpTo(upTo).Aggregate(Base.Snapshot.LastIncluded, (_, entries) => entries[entries.Count - 1].Position);
 
-    /// <remarks>Other entries have no time. So an upgrade that follows the last command is left out.</remarks>
+    /// <remarks>
+    /// Other entries have no time, so an upgrade that follows the last command is left out. A command gets its time before it is
+    /// committed, and from another clock than a confirmation. So only a later command ends the search.
+    /// </remarks>
     private LogPosition? FindLastCommand(DateTimeOffset time)
     {
         var (found, last) = (Base.Snapshot.LastIncluded, Base.Snapshot.LastIncluded);
         var isCovered = false;
-        foreach (var (entries, confirmedAt) in Read())
+        try
         {
-            if (confirmedAt <= time && found.Index == LogIndex.Zero) found = last;      // a new cluster has no command yet
-            if (confirmedAt >= time) return found;
-
-            for (var i = 0; i < entries.RunCount; i++)
+            foreach (var (entries, confirmedAt) in Read())
             {
-                var run = entries.GetRun(i);
-                if (BackupTimes.Find(run.First) > time) return found;
+                if (confirmedAt <= time && found.Index == LogIndex.Zero) found = last;      // a new cluster has no command yet
+                isCovered |= confirmedAt >= time;
+                for (var i = 0; i < entries.RunCount; i++)
+                {
+                    var run = entries.GetRun(i);
+                    if (BackupTimes.Find(run.First) > time) return found;
 
-                isCovered |= BackupTimes.Find(run.First) == time;
-                last = run.Last;
-                if (run.First.Payload is Payload.Command) found = last;
+                    isCovered |= BackupTimes.Find(run.First) == time;
+                    last = run.Last;
+                    if (run.First.Payload is Payload.Command) found = last;
+                }
             }
+        }
+        catch (InvalidBackupException) when (isCovered)
+        {
+            // The damage is after that time.
         }
 
         return isCovered ? found : null;

@@ -30,6 +30,9 @@ internal sealed class StoredResults(IStorage storage, Func<ClusterIdentity> getC
         return isValid ? ((uint)content, (uint)(content >> 32)) : null;
     }
 
+    /// <summary>Whether this storage has ever had a digest. A restored directory has none, nor has one of RxRaft 0.1.0.</summary>
+    public bool WasWritten() => storage.ReadDigests(GetOffset(0), stackalloc byte[1]) > 0;
+
     /// <summary>Returns the digests around the end of the log that the build of the last one has computed.</summary>
     public (uint Build, IReadOnlyList<ResultDigest> Results) ReadTail(LogIndex lastIndex)
     {

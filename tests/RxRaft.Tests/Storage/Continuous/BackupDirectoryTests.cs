@@ -188,6 +188,54 @@ public sealed class BackupDirectoryTests : IAsyncLifetime
         Assert.Empty(Directory.GetFiles(cluster.LastChain.Path, "*.part"));
     }
 
+    [Fact]
+    public async Task Clock_that_jumps_ahead_lets_nothing_expire()
+    {
+        await PassDay();
+        cluster.Now += TimeSpan.FromDays(365);
+
+        await cluster.TakeBase();
+
+        Assert.Equal([(1UL, 15UL)], GetRanges());
+    }
+
+    [Fact]
+    public async Task Shorter_retention_frees_space_before_the_first_write()
+    {
+        await PassDay();
+        await PassDay();
+        cluster.Propose(1, isSaved: false);
+        cluster.Retention = TimeSpan.FromDays(1);
+
+        await cluster.Restart();
+
+        Assert.Equal([(15UL, 21UL)], GetRanges());
+    }
+
+    [Fact]
+    public void Time_includes_a_command_that_was_committed_after_a_later_confirmation()
+    {
+        var stamp = cluster.Now.AddMinutes(1);
+        cluster.Now = stamp;
+        cluster.Confirm();
+        cluster.Now = stamp.AddMinutes(-1);
+
+        cluster.Propose(1);
+
+        Assert.Equal(11UL, cluster.Restore(At(stamp)).LastIndex.Value);
+    }
+
+    [Fact]
+    public async Task Latest_point_is_refused_while_its_chain_has_no_base()
+    {
+        cluster.Replace(Restored, keptIndex: 7);
+        cluster.BaseFailure = new IOException("No space left on device");
+
+        await cluster.TakeBase();
+
+        AssertRefused(Latest, "lacks the base of its latest entries in .*chain-0002");
+    }
+
     private static BackupPoint.AtTime At(DateTimeOffset time) => new(time);
 
     private (ulong, ulong)[] GetRanges() => [.. cluster.Survey.Ranges.Select(range => (range.FirstIndex, range.LastIndex))];

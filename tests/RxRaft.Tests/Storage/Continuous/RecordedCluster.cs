@@ -12,18 +12,20 @@ internal sealed class RecordedCluster : IBackupSource, IAsyncDisposable
     public static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly TemporaryDirectory directory = new();
-    private readonly TimeSpan retention;
     private BackupRecorder recorder;
     private LogPosition sent;
 
     public RecordedCluster(int retentionDays = 7)
     {
-        retention = TimeSpan.FromDays(retentionDays);
+        Retention = TimeSpan.FromDays(retentionDays);
         Directory.CreateDirectory(Path);
         recorder = CreateRecorder();
     }
 
     public string Path => directory.Path;
+
+    /// <summary>A change counts from the next <see cref="Restart"/>.</summary>
+    public TimeSpan Retention { get; set; }
 
     public DateTimeOffset Now { get; set; } = Start;
 
@@ -123,5 +125,5 @@ internal sealed class RecordedCluster : IBackupSource, IAsyncDisposable
     private static RaftLog CreateLog(ClusterIdentity identity) => RaftLog.FromSnapshot(
         Snapshot.CreateInitial(ClusterConfiguration.Of(1) with { Metadata = OldCluster.Metadata with { Identity = identity } }));
 
-    private BackupRecorder CreateRecorder() => new(Path, retention, new(Messages.Add, Messages.Add));
+    private BackupRecorder CreateRecorder() => new(Path, Retention, new(Messages.Add, Messages.Add));
 }

@@ -30,6 +30,11 @@ internal sealed class HostedCluster<TState> : HostCluster
     /// <summary>Whether the nodes record their inputs.</summary>
     public bool HasJournals { get; init; }
 
+    /// <summary>Whether one of the nodes keeps a continuous backup in <see cref="BackupDirectory"/>.</summary>
+    public bool HasBackup { get; init; }
+
+    public string BackupDirectory => GetPath("backups");
+
     /// <summary>What nodes run that start from now on; by default the state machine of the first start.</summary>
     public RaftStateMachine<TState>? NextRelease { get; set; }
 
@@ -63,7 +68,9 @@ internal sealed class HostedCluster<TState> : HostCluster
     protected override IHost CreateHost(string[] arguments)
     {
         var builder = ServiceProcess.CreateBuilder(arguments);
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddStateMachine(NextRelease ?? machine).ServeClients();
+        var raft = builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
+        raft.AddStateMachine(NextRelease ?? machine).ServeClients();
+        if (HasBackup) raft.AddContinuousBackup(BackupDirectory);
         return builder.Build();
     }
 
