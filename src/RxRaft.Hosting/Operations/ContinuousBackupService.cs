@@ -16,6 +16,18 @@ internal sealed class ContinuousBackupService(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        try
+        {
+            await FollowAsync(stoppingToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // A host that is disposed without a stop would log this as a failure.
+        }
+    }
+
+    private async Task FollowAsync(CancellationToken stoppingToken)
+    {
         await host.WaitForStartAsync(stoppingToken).ConfigureAwait(false);
         if (host.Running?.Resources.Storage is not FileStorage)
         {

@@ -53,8 +53,8 @@ internal static class BackupCost
     private static async Task<string[]> CompareReplaysAsync(int count)
     {
         await using var bank = new HostedCluster<Accounts>(new Bank()) { HasBackup = true };
-        bank.Options["Snapshots:Entries"] = $"{10 * count}";
-        bank.Options["Snapshots:Bytes"] = $"{1 << 29}";
+        bank.Options["Snapshots:Entries"] = $"{100 * count}";
+        bank.Options["Snapshots:Bytes"] = $"{1L << 40}";
         bank.Options["Snapshots:MaxLogBytes"] = $"{1 << 30}";
         await bank.StartAll();
         var emptyRestart = await bank.RestartFollowerAsync();
@@ -66,6 +66,8 @@ internal static class BackupCost
         List<(TimeSpan Node, TimeSpan History)> times = [];
         for (var turn = 0; turn < Replays; turn++)
             times.Add((await bank.RestartFollowerAsync() - emptyRestart, await ReplayAsync(bank.BackupDirectory, count)));
+        if (bank.Members.Any(node => node.State.Snapshot.Size > 0)) throw new InvalidOperationException("A node has taken a snapshot");
+
         return
         [
             $"{count:N0}",
