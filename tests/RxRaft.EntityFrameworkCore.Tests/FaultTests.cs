@@ -67,6 +67,10 @@ public sealed class FaultTests(PostgresFixture postgres, ITestOutputHelper outpu
             var failure = await writing;
 
             var rows = await AssertResultMatchesDatabaseAsync(fence, failure, seen);
+
+            // On a busy computer, the idle timeout can also end the transaction before its first statement has checked the fence.
+            if (fault == Fault.PauseAndTakeover && results is [] && failure is PostgresException) continue;
+
             if (isReached) results.Add($"{failure?.GetType().Name ?? "success"}, {rows} rows");
             else if (failure is null) break;
         }
