@@ -134,7 +134,7 @@ groups:
       - alert: RaftBackupBehind
         expr: min by (job) (rxraft_backup_lag_seconds{job="rxraft"}) > 120
           or (count by (job) (last_over_time(rxraft_backup_lag_seconds{job="rxraft"}[1d]))
-            unless count by (job) (rxraft_backup_lag_seconds{job="rxraft"}))
+            unless (count by (job) (rxraft_backup_lag_seconds{job="rxraft"})))
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -81,12 +81,14 @@ public sealed record Reprice(ImmutableArray<string> Ids, int Price) : ICommand<S
         (shop with { Orders = Ids.Aggregate(shop.Orders, (orders, id) => orders.SetItem(id, orders[id] with { Price = Price })) }, true);
 }
 
+// begin-snippet: records-forget
 [RaftCommand("forget-orders", FreesMemory = true)]
 public sealed record ForgetOrders(ImmutableArray<string> Ids) : ICommand<Shop, bool>
 {
     public (Shop, bool) Apply(Shop shop, ApplyContext context) =>
         (shop with { Orders = Ids.Aggregate(shop.Orders, (orders, id) => orders.Remove(id)) }, true);
 }
+// end-snippet
 
 public sealed class RecordExamples : IAsyncLifetime
 {

@@ -39,8 +39,8 @@ internal static class ErasureProgress
                 return new()
                 {
                     Index = index,
-                    Finished = [.. members.Except(pending).Select(member => member.Id)],
-                    Pending = [.. pending.Select(member => member.Id)],
+                    Finished = members.Except(pending).Select(member => member.Id).ToValueList(),
+                    Pending = pending.Select(member => member.Id).ToValueList(),
                 };
 
             await Task.Delay(PollInterval, time, cancellationToken).ConfigureAwait(false);

@@ -15,6 +15,8 @@ public sealed class ErasureTests : IDisposable
 
     private SimulatedCluster cluster = Start(holdsLevel1: false);
 
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Math.Min(CampaignSeeds.Count, 50))];
+
     private NodeId Leader => cluster.AwaitLeader();
 
     private NodeId Follower => cluster.Nodes.First(node => node != Leader);
@@ -125,6 +127,32 @@ public sealed class ErasureTests : IDisposable
 
         Assert.Equal(0UL, cluster.GetState(leader).Log.Base.Index.Value);
         Assert.Empty(cluster.Await(erasure).Pending);
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Power_failures_during_erasures_lose_no_command(int seed)
+    {
+        var (random, count) = (new Random(seed), 0);
+        foreach (var node in cluster.Nodes) cluster.SlowDownStorage(node, TimeSpan.FromMilliseconds(random.Next(1, 40)));
+        for (var round = 0; round < 10; round++)
+        {
+            for (var i = 0; i < 3; i++) cluster.Await(Client.ProposeAsync(new Register($"{++count}"), $"key-{count}"));
+            _ = cluster.Invoke(Leader, services => GetOperations(services).EraseAsync());
+            var victims = cluster.Nodes.OrderBy(_ => random.Next()).Take(random.Next(1, 4)).ToList();
+            foreach (var node in victims)
+            {
+                cluster.RunFor(TimeSpan.FromMilliseconds(random.Next(100)));
+                cluster.PowerOff(node);
+            }
+
+            victims.ForEach(cluster.Restart);
+            cluster.RunFor(5 * Second);
+        }
+
+        Assert.Empty(Erase(Leader).Pending);
+        Assert.All(cluster.Nodes, node =>
+            Assert.Equal(count, cluster.Await(cluster.GetClient<Customers>(node).ReadStateAsync()).ByAddress.Count));
     }
 
     [Fact]

@@ -11,7 +11,7 @@ internal sealed class HistoryReader<TState>(RaftStateMachine<TState> stateMachin
     public IEnumerable<HistoryStep<TState>> Read(BackupPoint? start)
     {
         var directory = BackupDirectory.Open(path);
-        using var saved = start is null ? directory.OpenOldest() : directory.OpenAt(start, onProgress: _ => { });
+        using var saved = start is null ? directory.OpenOldest() : directory.OpenAt(start, onProgress: _ => { }, readsOn: true);
         using var leases = new LeaseReplays(saved.Log, leaseMachines);
         using var replay = Restore(saved.Log, leases);
         var digest = saved.Log.Base.Digest;

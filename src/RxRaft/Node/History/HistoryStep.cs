@@ -18,7 +18,7 @@ public sealed class HistoryStep<TState>
     /// <summary>The position of the entry, as in the change feed. Its index is the one that the tool <c>rxraft</c> shows.</summary>
     public FeedPosition Position { get; }
 
-    /// <summary>The <see cref="ApplyContext.WallClock"/> of the command. Without a command, that of the last earlier one.</summary>
+    /// <summary>The <see cref="ApplyContext.WallClock"/> of the command. Without a command, that of the last one before, if any.</summary>
     public DateTimeOffset WallClock { get; }
 
     /// <summary>The command. Null in the first step, and where <c>UpgradeState</c> or <c>ApplyRestore</c> has changed the state.</summary>

@@ -8,6 +8,9 @@ namespace RxRaft.Storage;
 /// <param name="Chains">At least one, the oldest first. Each has a base.</param>
 internal sealed record BackupDirectory(string Path, BackupChain[] Chains)
 {
+    /// <summary>The chain in which the cluster has continued after all others, if it has no base; otherwise null.</summary>
+    public BackupChain? Unfinished { get; private init; }
+
     /// <exception cref="InvalidBackupException">It is a directory without a base backup.</exception>
     public static BackupDirectory Open(string path)
     {
@@ -15,7 +18,7 @@ internal sealed record BackupDirectory(string Path, BackupChain[] Chains)
         if (!Directory.Exists(path)) return new(path, [BackupChain.ForFile(path)]);
 
         return ListChains(path) is [_, ..] chains
-            ? new(path, chains)
+            ? new(path, chains) { Unfinished = BackupChain.ListAll(path) is [.., { Bases: [] } last] ? last : null }
             : throw new InvalidBackupException(path, "is a directory: name a backup file, or a continuous backup that has its first base");
     }
 
@@ -25,15 +28,16 @@ internal sealed record BackupDirectory(string Path, BackupChain[] Chains)
 
     /// <summary>Finds an entry, and the latest base from which it can be reached.</summary>
     /// <param name="onProgress">Receives the number of bytes of a base that were checked so far.</param>
+    /// <param name="readsOn">Whether the later entries matter too. They differ after the last entry that a restore has kept.</param>
     /// <exception cref="RecoveryRefusedException">The point does not exist, or is ambiguous.</exception>
     /// <exception cref="InvalidBackupException">A file that it needs is damaged or too new.</exception>
-    public SavedPoint OpenAt(BackupPoint point, Action<long> onProgress)
+    public SavedPoint OpenAt(BackupPoint point, Action<long> onProgress, bool readsOn = false)
     {
         var found = new List<SavedPoint>();
         InvalidBackupException? damage = null;
         try
         {
-            foreach (var chain in point is BackupPoint.Latest ? [GetCurrentChain()] : Chains)
+            foreach (var chain in point is BackupPoint.Latest ? [GetLatestChain()] : Chains)
             {
                 try
                 {
@@ -49,7 +53,7 @@ internal sealed record BackupDirectory(string Path, BackupChain[] Chains)
             }
 
             if (found is []) throw (Exception?)damage ?? CreateRefusal($"does not have {point}: choose a point that it has", onProgress);
-            if (found.Exists(other => other.Entry != found[0].Entry || !HaveSameOrigin(other.Log.Chain, found[0].Log.Chain)))
+            if (found.Exists(other => other.Entry != found[0].Entry || !IsSameHistory(other.Log.Chain, found[0].Log.Chain)))
                 throw CreateRefusal($"has {point} in several histories: name the directory of one chain", onProgress);
 
             var chosen = found[0];
@@ -60,6 +64,9 @@ internal sealed record BackupDirectory(string Path, BackupChain[] Chains)
         {
             found.ForEach(saved => saved.Dispose());
         }
+
+        bool IsSameHistory(BackupChain first, BackupChain second) =>
+            readsOn ? first.FindCluster() == second.FindCluster() : HaveSameOrigin(first, second);
     }
 
     /// <summary>Opens the oldest state of the latest cluster.</summary>
@@ -74,20 +81,18 @@ internal sealed record BackupDirectory(string Path, BackupChain[] Chains)
 
     /// <summary>Returns the chain in which the same cluster continues after a gap; null if there is none.</summary>
     public BackupChain? FindContinuation(BackupChain chain) =>
-        Chains.SkipWhile(other => other != chain).Skip(1).FirstOrDefault(later => later.FindCluster() == chain.FindCluster());
+        Chains.SkipWhile(other => other != chain).Skip(1).Append(Unfinished)
+            .FirstOrDefault(later => later is not null && later.FindCluster() == chain.FindCluster());
 
     /// <summary>Returns the highest of a term and all saved ones. The fencing tokens of a restored cluster must exceed them all.</summary>
     public Term FindHighestTerm(Term known) => Chains.Select(chain => chain.FindLastBlock()?.Last.Term ?? known).Append(known).Max();
 
-    /// <summary>Refuses if the cluster has continued after the last chain that can be restored, which may be abandoned.</summary>
-    private BackupChain GetCurrentChain() => Directory.Exists(Path) && BackupChain.ListAll(Path) is [.., { Bases: [] } unfinished]
-        ? throw CreateRefusal($"lacks the base of its latest entries in {unfinished.Path}: name an earlier point or chain", _ => { })
-        : GetLatestChain();
-
-    /// <remarks>A cluster that was re-created by mistake is empty, and must not hide the one that has the data.</remarks>
-    private BackupChain GetLatestChain() => Chains.Length == 1 || Chains.All(chain => HaveSameOrigin(chain, Chains[^1]))
-        ? Chains[^1]
-        : throw CreateRefusal("has clusters that were created separately: name the directory of one chain", onProgress: _ => { });
+    /// <remarks>An abandoned chain must not count as current. A cluster that was re-created by mistake must not hide the data.</remarks>
+    private BackupChain GetLatestChain() =>
+        Unfinished is { } later
+            ? throw CreateRefusal($"lacks the base of its latest entries in {later.Path}: name an earlier point or chain", _ => { })
+        : Chains.Length == 1 || Chains.All(chain => HaveSameOrigin(chain, Chains[^1])) ? Chains[^1]
+        : throw CreateRefusal("has clusters that were created separately: name the directory of one chain", _ => { });
 
     private static bool HaveSameOrigin(BackupChain first, BackupChain second) =>
         first.FindCluster() is not { } one || second.FindCluster() is not { } other || one.HasSameOrigin(other);

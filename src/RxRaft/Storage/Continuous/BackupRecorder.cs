@@ -22,9 +22,10 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
 
     private ChainWriter? chain = Resume(directory);
     private Task<BackupInfo>? download;
+    private Task? check;
     private DateTimeOffset lastConfirmation, lastBaseFailure;
     private int baseFailures;
-    private bool hasCleanedUp;
+    private bool hasStarted, isChainDamaged;
 
     /// <summary>The last saved entry; null if there is none.</summary>
     public ClusterPosition? End => chain?.End;
@@ -37,8 +38,7 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
     /// <exception cref="IOException">The block could not be saved.</exception>
     public void Save(EntryBlock block, IBackupSource source, CancellationToken cancellationToken)
     {
-        // First, because it may free the space that the block needs.
-        if (!hasCleanedUp) CleanUp(block.Start.Cluster);
+        if (!hasStarted) Start(block.Start.Cluster, cancellationToken);
         if (chain is null || block.Start != chain.End) chain = BeginChain(block.Start);
         if (block.ConfirmedAt is not { } now)
         {
@@ -46,6 +46,7 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
             return;
         }
 
+        if (check is { IsCompleted: true }) EndCheck();
         if (download is { IsCompleted: true }) EndDownload(chain, now);
         if (!HasPassed(ConfirmationInterval, since: lastConfirmation, now)) return;
 
@@ -60,7 +61,7 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
     public async ValueTask DisposeAsync()
     {
         chain?.Dispose();
-        if (download is Task running) await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(new[] { download, check }.OfType<Task>()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static ChainWriter? Resume(string directory) =>
@@ -82,11 +83,33 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
             : throw new IOException("The cluster was replaced meanwhile");
     }
 
+    /// <summary>Frees space before the first write, and reads in the background what a restore of the resumed chain would need.</summary>
+    private void Start(ClusterIdentity cluster, CancellationToken cancellationToken)
+    {
+        hasStarted = true;
+        CleanUp(cluster);
+        if (chain is not { Base: { } latest }) return;
+
+        var files = BackupChain.List(chain.Path);
+        check = Task.Run(() =>
+        {
+            using var log = SavedLog.Open(files, latest, onProgress: _ => cancellationToken.ThrowIfCancellationRequested());
+            foreach (var _ in log.Read()) cancellationToken.ThrowIfCancellationRequested();
+        }, cancellationToken);
+    }
+
+    private void EndCheck()
+    {
+        var damage = check!.Exception?.InnerException as InvalidBackupException;
+        (check, isChainDamaged) = (null, damage is not null);
+        if (damage is not null) messages.Warn($"It takes a new base, because {damage.Message}");
+    }
+
     private bool IsBaseDue(ChainWriter writer, DateTimeOffset now)
     {
         if (baseFailures > 0 && !HasPassed(BaseBackoff.GetDelay(baseFailures), since: lastBaseFailure, now)) return false;
 
-        return writer.Base is not { } latest
+        return isChainDamaged || writer.Base is not { } latest
             || HasPassed(Durations.Min(BackupRetention.BaseInterval, retention), since: latest.CreatedAt, now)
             || writer.BytesSinceBase > Math.Max(MinBytesBetweenBases, writer.BaseBytes);
     }
@@ -112,7 +135,7 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
         writer.NoteBase();
         if (ended.IsCompletedSuccessfully)
         {
-            baseFailures = 0;
+            (baseFailures, isChainDamaged) = (0, false);
             messages.Inform($"Saved a base backup of {ended.Result.Cluster} up to entry {ended.Result.LastIndex}");
             CleanUp(writer.End.Cluster);
             return;
@@ -122,9 +145,5 @@ internal sealed class BackupRecorder(string directory, TimeSpan retention, Backu
         messages.Warn($"A base backup has failed, and is tried again: {ended.Exception?.InnerException?.Message ?? "It was cancelled"}");
     }
 
-    private void CleanUp(ClusterIdentity cluster)
-    {
-        hasCleanedUp = true;
-        BackupRetention.DeleteExpired(directory, chain?.Path, cluster, retention);
-    }
+    private void CleanUp(ClusterIdentity cluster) => BackupRetention.DeleteExpired(directory, chain?.Path, cluster, retention);
 }

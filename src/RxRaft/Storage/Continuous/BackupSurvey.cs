@@ -37,6 +37,8 @@ internal sealed record BackupSurvey(List<BackupRange> Ranges, List<InvalidBackup
                     survey.Problems.Add(problem);
                 }
 
+        if (directory.Unfinished is { } unfinished)
+            survey.Problems.Add(new(unfinished.Path, "has no base yet, so its entries cannot be restored: see the messages of the backup"));
         return survey;
     }
 

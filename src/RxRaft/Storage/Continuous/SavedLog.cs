@@ -83,10 +83,18 @@ internal sealed class SavedLog : IDisposable
     };
 
     /// <summary>Returns the first time that is known to be after the snapshot, which stores only the time of its last command.</summary>
-    public DateTimeOffset FindFirstTime() =>
-        Base.ReadEntries().SelectMany(entries => (IEnumerable<LogEntry>)entries).Select(BackupTimes.Find)
-            .FirstOrDefault(time => time is not null)
-        ?? BackupTimes.Truncate(Base.Start.CreatedAt);
+    /// <remarks>A restored cluster does not have the times before its restore: the old cluster may have continued then.</remarks>
+    public DateTimeOffset FindFirstTime()
+    {
+        DateTimeOffset? first = null;
+        foreach (var entry in Base.ReadEntries().SelectMany(entries => (IEnumerable<LogEntry>)entries))
+        {
+            var isRestore = entry.Payload is Payload.Configure(var members) && members.Metadata.RestoreIndex == entry.Index;
+            first = isRestore ? null : first ?? BackupTimes.Find(entry);
+        }
+
+        return first ?? BackupTimes.Truncate(Base.Start.CreatedAt);
+    }
 
     /// <summary>Returns the entry of a point for which <see cref="BeginsBefore"/> holds; null if the log ends before it.</summary>
     /// <inheritdoc cref="Read" path="/exception"/>

@@ -57,7 +57,7 @@ internal static class BackupFile
         {
             var isMissing = exception is FileNotFoundException or DirectoryNotFoundException;
             throw new InvalidBackupException(
-                path, isMissing ? "does not exist: name a backup file" : $"cannot be read: {exception.Message}", exception);
+                path, isMissing ? "does not exist: name a backup" : $"cannot be read: {exception.Message}", exception);
         }
     }
 

@@ -141,6 +141,18 @@ public sealed class BackupDirectoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task History_from_an_entry_that_two_clusters_continue_is_refused()
+    {
+        cluster.Replace(Restored, keptIndex: 7);
+        await cluster.TakeBase();
+
+        var refusal = Assert.Throws<RecoveryRefusedException>(
+            () => BackupDirectory.Open(cluster.Path).OpenAt(new BackupPoint.AtIndex(new(7)), onProgress: _ => { }, readsOn: true));
+
+        Assert.Contains("in several histories", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Recreated_cluster_does_not_hide_the_old_one()
     {
         cluster.Replace(Recreated, keptIndex: 0);
@@ -234,6 +246,36 @@ public sealed class BackupDirectoryTests : IAsyncLifetime
         await cluster.TakeBase();
 
         AssertRefused(Latest, "lacks the base of its latest entries in .*chain-0002");
+        Assert.Contains("has no base", Assert.Single(cluster.Survey.Problems).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Time_between_the_end_of_a_chain_and_a_restore_is_refused()
+    {
+        cluster.Now += TimeSpan.FromHours(1);
+        var unknown = At(cluster.Now.AddMinutes(-30));
+        cluster.Replace(Restored, keptIndex: 7);
+        cluster.MarkRestore();
+
+        await cluster.TakeBase();
+
+        AssertRefused(unknown, "chain-0002 has the entries 1 to 8 of shop, from 2030-01-01T01:10");
+    }
+
+    [Fact]
+    public async Task Restarted_backup_replaces_a_damaged_base()
+    {
+        await File.WriteAllTextAsync(cluster.LastChain.Bases[^1].Path, "gone");
+        cluster.Propose(1, isSaved: false);
+
+        await cluster.Restart();
+
+        await Waits.WaitUntil(() =>
+        {
+            cluster.Confirm();
+            return cluster.LastChain.Bases.Length == 2;
+        });
+        Assert.Equal(cluster.Log, cluster.Restore(Latest));
     }
 
     private static BackupPoint.AtTime At(DateTimeOffset time) => new(time);

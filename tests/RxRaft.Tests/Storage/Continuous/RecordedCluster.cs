@@ -66,6 +66,15 @@ internal sealed class RecordedCluster : IBackupSource, IAsyncDisposable
         sent = Log.Last;
     }
 
+    /// <summary>Appends the entry that ends a restore.</summary>
+    public void MarkRestore()
+    {
+        var position = new LogPosition(new(Identity.Value), Log.LastIndex.Next);
+        var members = Log.Configuration with { Metadata = Log.Configuration.Metadata with { RestoreIndex = position.Index } };
+        Log = Log.Append(Seq1(new LogEntry(position, new Payload.Configure(members))));
+        sent = Log.Last;
+    }
+
     public void Confirm()
     {
         Now += TimeSpan.FromSeconds(1);

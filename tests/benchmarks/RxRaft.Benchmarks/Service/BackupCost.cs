@@ -1,8 +1,10 @@
 using System.Collections.Generic;
 using System.Diagnostics;
+using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
+using RxRaft.Storage;
 using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
@@ -12,7 +14,7 @@ internal static class BackupCost
 {
     private const int Callers = 64, Replays = 3;
 
-    private static readonly TimeSpan SampleTime = TimeSpan.FromSeconds(2), BackupDelay = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan SampleTime = TimeSpan.FromSeconds(2);
 
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Number of samples of each side (20).");
 
@@ -58,10 +60,10 @@ internal static class BackupCost
         bank.Options["Snapshots:MaxLogBytes"] = $"{1 << 30}";
         await bank.StartAll();
         var emptyRestart = await bank.RestartFollowerAsync();
-        await Task.Delay(BackupDelay);
+        await WaitForBackupAsync(bank);
         var leader = bank.LeaderClient;
         await CommitSample.RepeatAsync(count, _ => leader.ProposeAsync(Deposit.Draw()));
-        await Task.Delay(BackupDelay);
+        await WaitForBackupAsync(bank);
 
         List<(TimeSpan Node, TimeSpan History)> times = [];
         for (var turn = 0; turn < Replays; turn++)
@@ -74,6 +76,13 @@ internal static class BackupCost
             $"{times.Median(pair => pair.Node.TotalMilliseconds):N0}",
             $"{times.Median(pair => pair.History.TotalMilliseconds):N0}",
         ];
+    }
+
+    private static Task WaitForBackupAsync(HostedCluster<Accounts> bank)
+    {
+        var (directory, committed) = (bank.BackupDirectory, bank.Leader.State.CommitIndex);
+        return Waits.WaitUntil(() => Directory.Exists(directory)
+            && BackupDirectory.ListChains(directory) is [var chain] && chain.FindLastBlock()?.Last.Index >= committed);
     }
 
     private static async Task<TimeSpan> ReplayAsync(string directory, int count)

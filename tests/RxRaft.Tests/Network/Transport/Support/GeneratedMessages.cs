@@ -61,6 +61,7 @@ internal static class GeneratedMessages
                 Pauses = (ClusterPauses)(removed.Count % 4),
                 RestoreIndex = new((ulong)removed.Count),
                 RestoreTerm  = new(2 * (ulong)removed.Count),
+                ErasureIndex = new(3 * (ulong)removed.Count),
                 IsClone      = removed.Count == 1,
                 AddressChanges = NodeMap.From(toSeq(removed).Map(id => (id, new AddressChange($"{id}:1", id.Value % 2 == 0 ? "" : "a:2")))),
             }));
@@ -91,7 +92,12 @@ internal static class GeneratedMessages
         });
 
     public static readonly Gen<Payload> Register = Gen.Select(Request, Gen.Int[1, int.MaxValue], (request, maxSessions) =>
-        (Payload)new Payload.OpenSession(request, maxSessions) { IsOrdered = maxSessions % 2 == 0, Lifetime = new(maxSessions) });
+        (Payload)new Payload.OpenSession(request, maxSessions)
+        {
+            IsOrdered = maxSessions % 2 == 0,
+            Lifetime = new(maxSessions),
+            Proposer = maxSessions % 3 == 0 ? "client:größe" : "",
+        });
 
     private static readonly Gen<Payload> AnyPayload = Gen.Frequency(
         (6, Command), (1, Register), (1, Gen.OneOf<Payload>(Payload.Noop.Instance, Payload.CheckState.Instance)),
