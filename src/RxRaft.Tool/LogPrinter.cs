@@ -91,7 +91,7 @@ internal sealed class LogPrinter
 
     /// <param name="Time">Null unless the entry is a command whose time is in the log.</param>
     /// <param name="Bytes">The stored command, as Base64.</param>
-    /// <param name="By">Who has opened the session of a command; its id if that entry is not in the log.</param>
+    /// <param name="By">The node or client of the session of a command; the id of that session if the log lacks its start.</param>
     /// <param name="ClusterIdentity">Only in a continuous backup, where the indexes repeat after a restore.</param>
     private sealed record Row(
         ulong Index, ulong Term, string? Time, string Kind, string Content,

@@ -123,7 +123,7 @@ public sealed class RaftOperations
 
     /// <summary>Lets all members forget what is no longer in a state. First propose the command that removes the data.</summary>
     /// <returns>
-    /// Who has finished. It waits up to 10 minutes, but not for a member that is away or cannot take a snapshot: that one erases as soon
+    /// The report. It waits up to 10 minutes, but not for a member that is away or cannot take a snapshot: that one erases as soon
     /// as it can.
     /// </returns>
     /// <remarks>
